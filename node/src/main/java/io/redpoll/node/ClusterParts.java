@@ -12,14 +12,17 @@ import io.redpoll.node.cluster.SlotCommands;
 import io.redpoll.node.cluster.SlotOwnership;
 import io.redpoll.node.cluster.SlotState;
 import io.redpoll.node.cluster.TopologyCommands;
+import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.ClusterDownConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ExternalAccessConfig;
 import io.redpoll.node.config.RebalanceConfig;
-import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.dispatch.KeyWaits;
+import io.redpoll.node.journal.Journal;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.migration.SlotImportCommands;
 import io.redpoll.node.migration.SlotImports;
 import io.redpoll.node.migration.SlotMigrationCommands;
@@ -29,6 +32,7 @@ import io.redpoll.node.migration.StaleKeyCleaner;
 import io.redpoll.node.replication.ShardMember;
 import io.redpoll.node.security.PeerRights;
 import io.redpoll.node.security.UserChanges;
+import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.peer.PeerChannels;
@@ -41,6 +45,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The parts that a node has only in cluster mode: the link to the sentinels, the bus, and the slots' owners and
@@ -48,7 +53,8 @@ import org.jspecify.annotations.Nullable;
 final class ClusterParts implements AutoCloseable {
     private final ServingState state;
     private final Config config;
-    private final DispatchContext dispatch;
+    private final Keyspace keyspace;
+    private final Counters counters;
     private final ControlLink control;
     private final ClusterMeetService joining;
     private final ReturningSlotGuard formerSlots;
@@ -72,26 +78,50 @@ final class ClusterParts implements AutoCloseable {
             PeerServer server,
             TlsContext tls,
             Path directory,
-            DispatchContext dispatch,
+            ServingState state,
+            Keyspace keyspace,
+            Journal journal,
+            Counters counters,
+            Supplier<CommandTable> commands,
+            KeyWaits keyWaits,
+            DispatchParts dispatch,
             ShardMember member,
             Clock clock) {
-        this.state = dispatch.state();
+        this.state = state;
         this.config = config;
-        this.dispatch = dispatch;
+        this.keyspace = keyspace;
+        this.counters = counters;
         control = new ControlLink(state, announced, ClusterConfig.of(config).sentinels(), peers, directory, mapThread);
         var sentinels = new SentinelHosting(control, directory, server, peers, tls, MonotonicClock.SYSTEM, mapThread);
-        dispatch.keyspace().retain(slot -> state.slots().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
-        oldCopies = new StaleKeyCleaner(dispatch);
-        slotReceiver = new SlotReceiver(dispatch, oldCopies, control::takeNow, member::isSafe);
-        formerSlots = new ReturningSlotGuard(state, peers, dispatch.keyspace(), slotReceiver::deleteCopies);
-        var ownShard = new ClusterMeetService.OwnShard(
-                member::shardId, member::isMaster, () -> dispatch.keyspace().size(0) > 0);
+        keyspace.retain(slot -> state.slots().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
+        oldCopies = new StaleKeyCleaner(state, keyspace, dispatch.internalClients);
+        slotReceiver = new SlotReceiver(
+                state,
+                keyspace,
+                journal,
+                dispatch.internalClients,
+                dispatch.flushCount::get,
+                oldCopies,
+                control::takeNow,
+                member::isSafe);
+        formerSlots = new ReturningSlotGuard(state, peers, keyspace, slotReceiver::deleteCopies);
+        var ownShard = new ClusterMeetService.OwnShard(member::shardId, member::isMaster, () -> keyspace.size(0) > 0);
         joining = new ClusterMeetService(state, control, sentinels, peers, formerSlots, ownShard);
         readiness = new FailoverReadiness(state, peers, member::isSyncedWith, MonotonicClock.SYSTEM);
         slotOwnership = new SlotOwnership(
-                state, control, peers, formerSlots, dispatch.keyspace(), dispatch.keysInTransit()::hasAnyIn, clock);
-        slotMigrations =
-                new SlotMigrations(dispatch, control, peers, clock, () -> ClusterConfig.migrationPauseMsMax(config));
+                state, control, peers, formerSlots, keyspace, dispatch.keysInTransit::hasAnyIn, clock);
+        slotMigrations = new SlotMigrations(
+                state,
+                keyspace,
+                journal,
+                commands,
+                dispatch.pauses,
+                dispatch.longCommands,
+                dispatch.internalClients,
+                control,
+                peers,
+                clock,
+                () -> ClusterConfig.migrationPauseMsMax(config));
         slotImports = new SlotImports(state, peers, clock);
         control.onMap(slotImports::mapChanged);
         bus = new Bus(state::slots, peers);
@@ -112,9 +142,8 @@ final class ClusterParts implements AutoCloseable {
                         self -> self.toBuilder().setHostname(next).build()));
         state.configure(config.follow(ClusterDownConfig::of, next -> {
             state.configure(next);
-            dispatch.redirectWaiting();
+            keyWaits.redirectAll();
         }));
-        var counters = dispatch.counters();
         counters.countSlots(config.follow(RebalanceConfig::of, next -> counters.countSlots(next.needsCost()))
                 .needsCost());
     }
@@ -162,8 +191,8 @@ final class ClusterParts implements AutoCloseable {
                 new SlotCommands(
                         state,
                         slotOwnership,
-                        dispatch.keyspace(),
-                        dispatch.counters(),
+                        keyspace,
+                        counters,
                         () -> RebalanceConfig.of(config).isCostShown()),
                 new SlotMigrationCommands(state, slotMigrations),
                 new SlotImportCommands(state, slotImports, slotMigrations),

@@ -31,7 +31,6 @@ import io.redpoll.node.config.SecurityConfig;
 import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.config.TlsConfig;
-import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.Expirer;
 import io.redpoll.node.dispatch.KeyWaits;
 import io.redpoll.node.dispatch.MonitorCommands;
@@ -160,7 +159,11 @@ public final class Node implements AutoCloseable {
     private @Nullable MonitoringPort monitoring;
     private final LoopWatch loops;
     private final NodeHealth health;
-    private final DispatchContext dispatch;
+    private final Keyspace keyspace;
+    private final Journal journal;
+    private final Counters counters = new Counters();
+    private final DispatchParts dispatch;
+    private final CommandTable commands;
     private final ScriptingParts scripting;
     private final PeerChannels peers;
     private final WatchingSentinels sentinels;
@@ -207,11 +210,10 @@ public final class Node implements AutoCloseable {
         sentinels = new WatchingSentinels(MonotonicClock.SYSTEM);
 
         var clock = Clock.SYSTEM;
-        var counters = new Counters();
         var keyspaceConfig = KeyspaceDirectives.follow(config);
-        var keyspace = new Keyspace(keyspaceConfig, slab, clock);
+        keyspace = new Keyspace(keyspaceConfig, slab, clock);
         var journalConfig = JournalDirectives.of(config);
-        var journal = new Journal(journalConfig);
+        journal = new Journal(journalConfig);
         var reserve = new DiskReserve(device, journal.file());
         var disk = new ReservingDisk(device, reserve);
         var random = new SecureRandom();
@@ -239,13 +241,33 @@ public final class Node implements AutoCloseable {
             tracking.shrink();
         }));
         notifications.publish(pubSubConfig.get().events());
-        var keyWaits = new KeyWaits();
+        var keyWaits = new KeyWaits(state);
         var observers = new KeyspaceObservers(keyspace, counters, tracking, notifications, keyWaits, moreObservers);
-        dispatch = new DispatchContext(state, keyspace, journal, clock, counters, keyWaits, observers);
+        dispatch = new DispatchParts(this::commands, state, keyspace, journal, clock, counters, keyWaits, observers);
 
-        persistence =
-                new PersistenceParts(config, identity::shardId, keyspaceConfig, dispatch, disk, reserve, slab, fatal);
-        expirer = new Expirer(dispatch, MonotonicClock.SYSTEM);
+        persistence = new PersistenceParts(
+                config,
+                identity::shardId,
+                keyspaceConfig,
+                state,
+                keyspace,
+                journal,
+                clock,
+                dispatch,
+                disk,
+                reserve,
+                slab,
+                fatal);
+        expirer = new Expirer(
+                state,
+                keyspace,
+                journal,
+                clock,
+                counters,
+                dispatch.logs.latency,
+                observers,
+                dispatch.evictions,
+                MonotonicClock.SYSTEM);
         config.follow(KeyspaceDirectives::maxmemoryBytes, next -> expirer.wake());
         defragmenter =
                 new Defragmenter(keyspace, slab, keyspaceConfig, this::releaseAllCachedBlocks, tracking::defragment);
@@ -257,7 +279,17 @@ public final class Node implements AutoCloseable {
                 new ShardMember.Address(announced.getHost(), announced.getPort(), announced.getPeerPort()),
                 peers,
                 new LocalData(
-                        dispatch,
+                        state,
+                        keyspace,
+                        journal,
+                        clock,
+                        this::commands,
+                        dispatch.dispatchers,
+                        dispatch.appliers,
+                        observers,
+                        keyWaits,
+                        dispatch.pauses,
+                        dispatch.evictions,
                         expirer,
                         persistence.snapshots(),
                         persistence.recovery(),
@@ -276,7 +308,7 @@ public final class Node implements AutoCloseable {
         config.afterRewrite(_ -> member.configurationRewritten(ReplicationConfig.isMasterSetOutsideFile(config)));
         member.sentinels(sentinels);
         member.requireLease(config.follow(now -> ClusterConfig.of(now).nodeTimeoutMs() > 0, member::requireLease));
-        migrations = new KeyMigrator(dispatch, peers, tls, timer);
+        migrations = new KeyMigrator(state, dispatch.keysInTransit, dispatch.internalClients, peers, tls, timer);
         config.follow(ReplicationConfig::of, next -> member.reassess());
         member.configure(config.follow(StrictConfig::of, next -> {
             next.check();
@@ -284,7 +316,21 @@ public final class Node implements AutoCloseable {
         }));
         cluster = clusterConfig.isEnabled()
                 ? new ClusterParts(
-                        config, announced, peers, peerServer, tls, stateDirectory.path(), dispatch, member, clock)
+                        config,
+                        announced,
+                        peers,
+                        peerServer,
+                        tls,
+                        stateDirectory.path(),
+                        state,
+                        keyspace,
+                        journal,
+                        counters,
+                        this::commands,
+                        keyWaits,
+                        dispatch,
+                        member,
+                        clock)
                 : null;
         var control = cluster == null ? null : cluster.control();
         IntSupplier shutdownSeconds = () -> ProcessConfig.of(config).shutdownTimeoutSeconds();
@@ -292,10 +338,10 @@ public final class Node implements AutoCloseable {
                 state,
                 new ShutdownRewrite(persistence.recovery(), persistence.rewriter()),
                 new ShutdownFailover(member, control, sentinels, shutdownSeconds),
-                dispatch.pauses(),
-                new ShutdownCatchUp(member, dispatch.pauses(), shutdownSeconds),
+                dispatch.pauses,
+                new ShutdownCatchUp(member, dispatch.pauses, shutdownSeconds),
                 persistence.saver(),
-                dispatch.keyspace().locks(),
+                keyspace.locks(),
                 this);
         health = new NodeHealth(state, member, shutdown, loops);
         var replicaBroadcast = new ReplicaBroadcast(member);
@@ -305,10 +351,10 @@ public final class Node implements AutoCloseable {
                 state,
                 member::isShownAsMaster,
                 () -> ClusterConfig.availabilityZone(config));
-        config.follow(MonitoringConfig::of, dispatch.logs()::configure);
-        dispatch.logs().configure(MonitoringConfig.of(config));
-        dispatch.logs().audit(accounts.audit());
-        dispatch.monitors().limit(limits::subscriberBytesMax);
+        config.follow(MonitoringConfig::of, dispatch.logs::configure);
+        dispatch.logs.configure(MonitoringConfig.of(config));
+        dispatch.logs.audit(accounts.audit());
+        dispatch.monitors.limit(limits::subscriberBytesMax);
         var memory = new MemoryFacts(keyspace, sessions, journal);
         var stats = new StatsSection(
                 counters,
@@ -334,7 +380,7 @@ public final class Node implements AutoCloseable {
         periodicTasks.add(stats::sample);
         periodicTasks.add(memory::sample);
         periodicTasks.add(defragmenter::wakeIfDue);
-        scripting = new ScriptingParts(config, dispatch, persistence.recovery(), timer);
+        scripting = new ScriptingParts(config, dispatch.longCommands, counters, persistence.recovery(), timer);
         periodicTasks.add(scripting.scripts()::followCeiling);
         info = new Info(List.<InfoSection>of(
                 new ServerSection(
@@ -344,7 +390,7 @@ public final class Node implements AutoCloseable {
                         this::listeners,
                         ProcessConfig.of(config).supervised(),
                         config.file()),
-                new ClientsSection(sessions, limits, dispatch),
+                new ClientsSection(sessions, limits, keyWaits, observers.watches()),
                 new MemorySection(
                         memory, keyspaceConfig, scripting.cache(), scripting.functions(), keyspace, defragmenter),
                 persistence.section(),
@@ -353,9 +399,9 @@ public final class Node implements AutoCloseable {
                 new TlsSection(tls, clock),
                 new CpuSection(),
                 new ModulesSection(),
-                new CommandStatsSection(dispatch::table, counters),
+                new CommandStatsSection(this::commands, counters),
                 new ErrorsSection(counters),
-                new LatencyStatsSection(dispatch::table, counters, () -> MonitoringConfig.of(config)),
+                new LatencyStatsSection(this::commands, counters, () -> MonitoringConfig.of(config)),
                 new ClusterSection(
                         state,
                         () -> cluster == null ? 0 : cluster.bus().links(),
@@ -364,7 +410,7 @@ public final class Node implements AutoCloseable {
         var rights = new PeerRights(
                 cluster == null ? PeerRights.ServerKind.NODE : PeerRights.ServerKind.CLUSTER_NODE,
                 users,
-                dispatch::table);
+                this::commands);
         users.onChange(peerServer::checkRights);
         var userChanges = accounts.changes(
                 sessions, channels, cluster == null ? UserChanges.Cluster.NONE : cluster.users(rights));
@@ -389,19 +435,24 @@ public final class Node implements AutoCloseable {
                 new UpgradeCommands(peerServer, rights),
                 new SelectCommands(keyspace, state),
                 new ClientCommands(sessions, users, keyspace.databases(), keyspaceConfig::isImporting),
-                new AclCommands(users, accounts.log(), userChanges, dispatch::table),
-                new ClientPauseCommands(dispatch.pauses(), MonotonicClock.SYSTEM, timer),
+                new AclCommands(users, accounts.log(), userChanges, this::commands),
+                new ClientPauseCommands(dispatch.pauses, MonotonicClock.SYSTEM, timer),
                 new ModuleCommands(),
                 new ServerCommands(info, keyspace, clock, shutdown),
-                new CommandCommands(dispatch::table),
+                new CommandCommands(this::commands),
                 new LolwutCommands("Redpoll " + Version.VERSION + ", Redis ver. " + Version.REDIS_VERSION),
-                new MonitorCommands(dispatch.monitors()),
-                new SlowlogCommands(dispatch.logs()),
-                new HotKeysCommands(dispatch.logs().hotKeys, state, clock),
-                new LatencyCommands(dispatch.logs().latency, counters, clock, dispatch::table),
+                new MonitorCommands(dispatch.monitors),
+                new SlowlogCommands(dispatch.logs),
+                new HotKeysCommands(dispatch.logs.hotKeys, state, clock),
+                new LatencyCommands(dispatch.logs.latency, counters, clock, this::commands),
                 new MemoryCommands(memory, keyspace, defragmenter),
                 new DebugCommands(
-                        () -> SecurityConfig.of(config).debugCommand(), dispatch, expirer, persistence.reload()),
+                        () -> SecurityConfig.of(config).debugCommand(),
+                        keyspace,
+                        dispatch.internalClients,
+                        dispatch.scriptsMayDebug,
+                        expirer,
+                        persistence.reload()),
                 new ConfigCommands(config, counters::reset),
                 new MigrateCommands(migrations, state::masterPeriod),
                 new SyncCommands(member),
@@ -418,22 +469,23 @@ public final class Node implements AutoCloseable {
             blockingTasks.add(cluster.slotMigrations()::tick);
             blockingTasks.add(cluster.oldCopies()::tick);
             cluster.control().onMap(member::mapChanged);
-            cluster.control().onMap(map -> dispatch.redirectWaiting());
+            cluster.control().onMap(map -> keyWaits.redirectAll());
             cluster.control()
                     .onMap(map -> channels.endElsewhere(
                             slot -> map.isOwnShard(slot) || map.stateOf(slot).isImporting()));
             cluster.control().onMap(map -> cluster.bus().mapChanged());
         }
-        dispatch.commands(table(families, config));
-        accounts.load(dispatch.table());
+        commands = table(families, config);
+        accounts.load(commands);
         if (control != null) {
-            accounts.joinCluster(userChanges, control.kept().getUsers(), stateDirectory.path(), dispatch.table());
-            blockingTasks.add(() -> userChanges.publishEdits(dispatch.table()));
-            control.checkUsers(next -> userChanges.canLoad(next, dispatch.table()));
-            control.onMap(map -> userChanges.take(map.map().getUsers(), dispatch.table()));
+            accounts.joinCluster(userChanges, control.kept().getUsers(), stateDirectory.path(), commands);
+            blockingTasks.add(() -> userChanges.publishEdits(commands));
+            control.checkUsers(next -> userChanges.canLoad(next, commands));
+            control.onMap(map -> userChanges.take(map.map().getUsers(), commands));
         }
 
-        server = new RespServer(limits, eventLoops(serverConfig), sessions, member.gate(), tls, dispatch::dispatcher);
+        server = new RespServer(
+                limits, eventLoops(serverConfig), sessions, member.gate(), tls, dispatch.dispatchers::create);
         server.watch(loops);
     }
 
@@ -507,8 +559,7 @@ public final class Node implements AutoCloseable {
         }
         var metrics = new MetricsPage();
         metrics.add(new InfoMetrics(this::facts));
-        metrics.add(new NodeMetrics(
-                state, member, dispatch.journal(), persistence.recovery(), dispatch.logs().slow, loops));
+        metrics.add(new NodeMetrics(state, member, journal, persistence.recovery(), dispatch.logs.slow, loops));
         try {
             monitoring = new MonitoringPort(metricsConfig, https, health, metrics);
         } catch (IOException e) {
@@ -549,11 +600,18 @@ public final class Node implements AutoCloseable {
             services.add(cluster.slotReceiver());
             services.add(cluster.joining());
             services.add(new SlotBalanceService(
-                    dispatch,
+                    state,
+                    keyspace,
+                    counters,
                     cluster.slotMigrations(),
                     () -> RebalanceConfig.of(config).mode()));
         }
         return services;
+    }
+
+    /// For the parts that are created before the table, because commands need them.
+    private CommandTable commands() {
+        return commands;
     }
 
     private static CommandTable table(List<Family> families, Config config) throws IOException {

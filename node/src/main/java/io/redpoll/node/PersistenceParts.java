@@ -7,11 +7,12 @@ import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.JournalDirectives;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.SnapshotConfig;
-import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.DiskReserve;
+import io.redpoll.node.journal.Journal;
 import io.redpoll.node.journal.TimedDisk;
 import io.redpoll.node.memory.Slab;
+import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.InfoSection;
 import io.redpoll.node.persistence.DiskSpace;
 import io.redpoll.node.persistence.DumpCommands;
@@ -33,7 +34,10 @@ import java.util.function.Supplier;
 /// The parts that load the keyspace from files and write it to them: the append-only file, its rewrites, and snapshots.
 final class PersistenceParts implements AutoCloseable {
     private final Config config;
-    private final DispatchContext dispatch;
+    private final ServingState state;
+    private final Keyspace keyspace;
+    private final Journal journal;
+    private final DispatchParts dispatch;
     private final Recovery recovery;
     private final SnapshotStarter snapshots;
     private final Rewriter rewriter;
@@ -47,23 +51,31 @@ final class PersistenceParts implements AutoCloseable {
             Config config,
             Supplier<String> shardId,
             KeyspaceConfig keyspaceConfig,
-            DispatchContext dispatch,
+            ServingState state,
+            Keyspace keyspace,
+            Journal journal,
+            Clock clock,
+            DispatchParts dispatch,
             Disk disk,
             DiskReserve reserve,
             Slab slab,
             Consumer<IOException> fatal) {
         this.config = config;
+        this.state = state;
+        this.keyspace = keyspace;
+        this.journal = journal;
         this.dispatch = dispatch;
         this.reserve = reserve;
-        var journal = dispatch.journal();
-        var keyspace = dispatch.keyspace();
-        var clock = dispatch.clock();
         recovery = new Recovery(
                 shardId,
                 JournalDirectives.of(config),
                 () -> SnapshotConfig.of(config),
-                new TimedDisk(disk, dispatch.logs().latency, () -> journal.fsync() == JournalConfig.Fsync.ALWAYS),
-                dispatch,
+                new TimedDisk(disk, dispatch.logs.latency, () -> journal.fsync() == JournalConfig.Fsync.ALWAYS),
+                state,
+                keyspace,
+                journal,
+                clock,
+                dispatch.appliers,
                 () -> new Keyspace(keyspaceConfig, slab, clock),
                 fatal);
         snapshots = new SnapshotStarter(keyspace, journal.file());
@@ -87,7 +99,7 @@ final class PersistenceParts implements AutoCloseable {
                 snapshots,
                 clock,
                 MonotonicClock.SYSTEM,
-                dispatch.state());
+                state);
         saver.suspendWhile(recovery.missingWrites()::isDataLost);
         space = new DiskSpace(() -> JournalDirectives.of(config).directory(), MonotonicClock.SYSTEM);
         config.follow(SnapshotConfig::of, next -> saver.updateWriteRestriction());
@@ -104,9 +116,9 @@ final class PersistenceParts implements AutoCloseable {
     void reserveSpace() {
         reserve.open(JournalDirectives.of(config), isFull -> {
             if (isFull) {
-                dispatch.pauses().begin(ServingState.DISK_FULL);
+                dispatch.pauses.begin(ServingState.DISK_FULL);
             } else {
-                dispatch.pauses().end(ServingState.DISK_FULL); // also serves blocked clients again
+                dispatch.pauses.end(ServingState.DISK_FULL); // also serves blocked clients again
             }
         });
     }
@@ -136,7 +148,9 @@ final class PersistenceParts implements AutoCloseable {
     /// For DEBUG RELOAD and DEBUG LOADAOF.
     Reload reload() {
         return new Reload(
-                dispatch,
+                state,
+                keyspace,
+                dispatch.appliers,
                 recovery,
                 rewriter,
                 snapshots,
@@ -144,7 +158,7 @@ final class PersistenceParts implements AutoCloseable {
     }
 
     InfoSection section() {
-        return new PersistenceSection(dispatch.state(), dispatch.journal(), recovery, rewriter, saver, space);
+        return new PersistenceSection(state, journal, recovery, rewriter, saver, space);
     }
 
     DiskSpace space() {

@@ -4,7 +4,8 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ScriptConfig;
 import io.redpoll.node.config.ServerConfig;
-import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.dispatch.LongCommands;
+import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.persistence.FunctionPayload;
 import io.redpoll.node.persistence.Recovery;
 import io.redpoll.node.scripting.EvalCommands;
@@ -26,13 +27,18 @@ final class ScriptingParts implements AutoCloseable {
     private final FunctionCommands functionCommands;
 
     /// @param recovery saves the functions and loads them
-    ScriptingParts(Config config, DispatchContext dispatch, Recovery recovery, ScheduledExecutorService timer) {
+    ScriptingParts(
+            Config config,
+            LongCommands longCommands,
+            Counters counters,
+            Recovery recovery,
+            ScheduledExecutorService timer) {
         scripts = new Scripts(
-                dispatch,
+                longCommands,
                 timer,
                 () -> ScriptConfig.of(config).busyReplyMs(),
                 ServerConfig.dialect(config).redisVersion());
-        cache = new ScriptCache(dispatch.counters().evictedScripts);
+        cache = new ScriptCache(counters.evictedScripts);
         LongSupplier memoryBytesMax = () -> ScriptConfig.of(config).memoryBytesMax();
         evalCommands = new EvalCommands(scripts, cache, memoryBytesMax);
         functionCommands = new FunctionCommands(

@@ -59,7 +59,7 @@ final class BlockedClientWaker {
     static final int ON_LOOP_CLIENTS_MIN = 16;
 
     private final KeyWaits waits;
-    private final Workers workers;
+    private final Offloader workers;
     private final LongCommands longCommands;
     private final ServingState state;
     private final KeysInTransit inTransit;
@@ -98,7 +98,11 @@ final class BlockedClientWaker {
     private int triedCount;
 
     BlockedClientWaker(
-            DispatchContext shared,
+            ServingState state,
+            KeyWaits waits,
+            KeysInTransit inTransit,
+            LongCommands longCommands,
+            Offloader workers,
             DispatchControl control,
             Access access,
             HeldSlots held,
@@ -106,11 +110,11 @@ final class BlockedClientWaker {
             CommandTimer timer,
             Execution execution,
             ReadyKeys ready) {
-        this.waits = shared.keyWaits();
-        this.workers = shared.workers();
-        this.longCommands = shared.longCommands();
-        this.state = shared.state();
-        this.inTransit = shared.keysInTransit();
+        this.waits = waits;
+        this.workers = workers;
+        this.longCommands = longCommands;
+        this.state = state;
+        this.inTransit = inTransit;
         this.access = access;
         this.held = held;
         this.invalidator = invalidator;

@@ -41,7 +41,7 @@ public final class CommandLogs {
     private volatile Limits limits = Limits.NONE;
     private volatile @Nullable AuditLog audit;
 
-    CommandLogs(Clock clock) {
+    public CommandLogs(Clock clock) {
         this.clock = clock;
         this.latency = new LatencyEvents(clock);
     }

@@ -7,6 +7,7 @@ import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.dispatch.CommandLogs.Limits;
+import io.redpoll.node.journal.Frame;
 import io.redpoll.node.metrics.HotKeys;
 import io.redpoll.node.metrics.LoopCounters;
 import io.redpoll.node.metrics.SlotCounters;
@@ -100,7 +101,7 @@ final class CommandTimer {
         if (slots != null) {
             int slot = slotOf(command, call);
             pendingSlots[pendingCount] = slot;
-            if (slot != Dispatcher.NO_SLOT) {
+            if (slot != Frame.NO_SLOT) {
                 slots.moved(slot, bytes, replied);
             }
         }
@@ -129,15 +130,13 @@ final class CommandTimer {
     /// the commands that it calls have no slot.
     private int slotOf(Command command, Call call) {
         if (!command.hasKeys() || call.session().isOfScript()) {
-            return Dispatcher.NO_SLOT;
+            return Frame.NO_SLOT;
         }
         if (command.hasOneKey()) {
             return call.at(command.firstKey).slot();
         }
         command.findKeys(call, positions);
-        return positions.count() == 0
-                ? Dispatcher.NO_SLOT
-                : call.at(positions.at(0)).slot();
+        return positions.count() == 0 ? Frame.NO_SLOT : call.at(positions.at(0)).slot();
     }
 
     /// Adds a command's cost to the search for hot keys. A script's cost is attributed to its declared keys.
@@ -241,7 +240,7 @@ final class CommandTimer {
             } else {
                 counters.ofCommands.ran(pending[i], each, track);
             }
-            if (slots != null && pendingSlots[i] != Dispatcher.NO_SLOT) {
+            if (slots != null && pendingSlots[i] != Frame.NO_SLOT) {
                 slots.ran(pendingSlots[i], each);
             }
         }

@@ -8,7 +8,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /// Pauses writes while the append-only file is far behind, because data that is not written yet needs memory.
-final class DiskBackPressure {
+public final class DiskBackPressure {
     private static final Logger LOG = Logger.getLogger(DiskBackPressure.class.getName());
 
     private final Journal journal;
@@ -17,14 +17,14 @@ final class DiskBackPressure {
     private final LogThrottle warnings = new LogThrottle(MonotonicClock.SYSTEM);
     private boolean hasWarned;
 
-    DiskBackPressure(Journal journal, ServingState state, Pauses pauses) {
+    public DiskBackPressure(Journal journal, ServingState state, Pauses pauses) {
         this.journal = journal;
         this.state = state;
         this.pauses = pauses;
     }
 
     /// Called when [FileProgress#isCongested()] has changed.
-    synchronized void reassess() {
+    public synchronized void reassess() {
         boolean isBehind = journal.file().isCongested();
         if (isBehind == state.is(ServingState.DISK_BEHIND)) {
             return;

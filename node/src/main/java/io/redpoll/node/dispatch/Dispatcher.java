@@ -16,6 +16,7 @@ import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.metrics.LoopCounters;
 import io.redpoll.node.pubsub.Invalidator;
+import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.session.Caller;
 import io.redpoll.node.session.ClientOptions;
 import io.redpoll.node.session.HttpRequestGuard;
@@ -28,6 +29,7 @@ import io.redpoll.platform.process.MemoryCeiling;
 import io.redpoll.proto.resp.Requests;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Runs commands: admit → route → lock slot → run → journal → release → reply. Each event loop has one dispatcher.
@@ -39,9 +41,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The class is long so that all steps of a command can be read in their order. [Admission], [Router] and [Execution]
 /// have the rules of each step.
-public final class Dispatcher implements Runner {
-    static final int NO_SLOT = Frame.NO_SLOT;
-
+public final class Dispatcher implements Runner, ClientLoop {
     /// Prefetching is not worth it for a single command.
     private static final int TOUCH_MIN = 2;
 
@@ -73,6 +73,10 @@ public final class Dispatcher implements Runner {
     private final Keyspace keyspace;
     private final Invalidator invalidator;
     private final Pauses pauses;
+    private final LongCommands longCommands;
+    private final Evictions evictions;
+    private final Notifications notifications;
+    private final Offloader workers;
     private final Clock clock;
     private final Counters allCounters;
     private final CommandTimer timer;
@@ -84,7 +88,6 @@ public final class Dispatcher implements Runner {
     private final Execution execution;
     private final BlockedClientWaker blocked;
     private final DispatcherServices control;
-    private final DispatchContext shared;
     private final SessionWatches watchedKeys;
     private final TransactionDispatcher transactions;
     private final Router router;
@@ -115,41 +118,81 @@ public final class Dispatcher implements Runner {
     /// The session's journal position before the current command. Only used in assertions.
     private long writtenBefore;
 
-    Dispatcher(DispatchContext shared, LoopCounters counters) {
-        this.shared = shared;
-        this.finder = new CommandFinder(shared.table(), false);
-        this.originalFinder = new CommandFinder(shared.table(), true);
+    /// @param standbys creates the dispatcher that serves the event loop while a slow command occupies this one
+    Dispatcher(DispatcherDependencies shared, Offloader workers, Supplier<Dispatcher> standbys, LoopCounters counters) {
+        var table = shared.commands().get();
+        var waits = shared.keyWaits();
+        var inTransit = shared.keysInTransit();
+        this.finder = new CommandFinder(table, false);
+        this.originalFinder = new CommandFinder(table, true);
         this.state = shared.state();
         this.keyspace = shared.keyspace();
-        this.ready = new ReadyKeys(shared.keyWaits());
-        var notifier = shared.observers().newNotifier(ready);
-        this.invalidator = notifier.invalidator();
         this.pauses = shared.pauses();
+        this.longCommands = shared.longCommands();
+        this.evictions = shared.evictions();
+        this.notifications = shared.observers().notifications();
+        this.workers = workers;
         this.clock = shared.clock();
         this.allCounters = shared.counters();
-        this.timer = new CommandTimer(counters, shared.logs(), shared.monitors(), shared.table());
+
+        this.ready = new ReadyKeys(waits);
+        var notifier = shared.observers().newNotifier(ready);
+        this.invalidator = notifier.invalidator();
+        this.timer = new CommandTimer(counters, shared.logs(), shared.monitors(), table);
         this.access = keyspace.access();
         var recorder = new CommandJournaller(shared.journal());
-        this.held = new HeldSlots(keyspace.locks(), shared.longCommands());
-        this.handoff = new LoopHandoff(shared, held);
-        var moving = new MovingKeys(access, shared.keysInTransit());
-        this.router = new Router(state, shared.journal(), held, moving, shared.keysInTransit());
+        this.held = new HeldSlots(keyspace.locks(), longCommands);
+        this.handoff = new LoopHandoff(longCommands, standbys, held);
+        var moving = new MovingKeys(access, inTransit);
+        this.router = new Router(state, shared.journal(), held, moving, inTransit);
         this.memory = new MemoryBackPressure(keyspace.evictionLimit());
-        this.execution = new Execution(shared, access, held, recorder, notifier, counters);
+        this.execution = new Execution(
+                state, keyspace, notifications, waits, longCommands, access, held, recorder, notifier, counters);
         this.watchedKeys = new SessionWatches(state, shared.observers().watches(), access, held);
-        this.transactions = new TransactionDispatcher(this, shared, access, held, recorder, timer, watchedKeys, moving);
+        this.transactions = new TransactionDispatcher(
+                this, state, notifications, access, held, router, handoff, recorder, timer, watchedKeys, moving);
+        var scripts = new ScriptDispatcher(
+                this,
+                timer,
+                state,
+                table,
+                allCounters,
+                longCommands,
+                shared.scriptsMayDebug(),
+                access,
+                held,
+                router,
+                handoff);
         this.control = new DispatcherServices(
                 this,
-                shared,
+                state,
+                keyspace,
+                waits,
+                allCounters,
+                shared.flushCount(),
                 timer,
                 access,
                 recorder,
                 held,
+                router,
+                handoff,
                 execution,
                 watchedKeys,
                 transactions,
-                new ScriptDispatcher(this, timer, shared, access, held));
-        this.blocked = new BlockedClientWaker(shared, control, access, held, invalidator, timer, execution, ready);
+                scripts);
+        this.blocked = new BlockedClientWaker(
+                state,
+                waits,
+                inTransit,
+                longCommands,
+                workers,
+                control,
+                access,
+                held,
+                invalidator,
+                timer,
+                execution,
+                ready);
         growTo(64);
     }
 
@@ -178,10 +221,6 @@ public final class Dispatcher implements Runner {
 
     void origin(@Nullable CommandOrigin next) {
         origin = next;
-    }
-
-    Router router() {
-        return router;
     }
 
     Access access() {
@@ -335,7 +374,7 @@ public final class Dispatcher implements Runner {
         } catch (OffloadException e) {
             reply.truncate(mark);
             held.release();
-            shared.workers().take(call, this);
+            workers.offload(call, this);
             isMoved = true;
         }
         if (session.isOffloaded()) {
@@ -418,8 +457,8 @@ public final class Dispatcher implements Runner {
         turnLimit.count(session, command, timer.sinceNs() - beganNs);
     }
 
-    /// Called when a blocked command of this event loop has replied.
-    void unblocked(Command command) {
+    @Override
+    public void unblocked(Command command) {
         ofLoop().timer.unblocked(command);
     }
 
@@ -481,7 +520,7 @@ public final class Dispatcher implements Runner {
                 makeRoom(call);
                 router.lockAll(call);
             }
-            runHeld(call, handler, NO_SLOT, requests, request);
+            runHeld(call, handler, Frame.NO_SLOT, requests, request);
             serveReady();
             held.release();
             return;
@@ -574,7 +613,7 @@ public final class Dispatcher implements Runner {
         }
         held.release();
         access.begin(0, nowMs);
-        boolean hasEvicted = shared.makeRoom(access);
+        boolean hasEvicted = evictions.makeRoom(access);
         if (!hasEvicted) {
             evictionFailedNs = batchBeganNs;
         }
@@ -589,9 +628,8 @@ public final class Dispatcher implements Runner {
                 held.hold(access.slotAwaitedByEviction()); // holds the command back until that slot is free
                 throw Route.LOCK_IS_TAKEN;
             }
-            var others = shared.longCommands();
-            throw others.isEverythingHeld() && !session.isOffloaded()
-                    ? others.refusal()
+            throw longCommands.isEverythingHeld() && !session.isOffloaded()
+                    ? longCommands.refusal()
                     : CommandException.OUT_OF_MEMORY;
         }
     }
@@ -609,7 +647,7 @@ public final class Dispatcher implements Runner {
 
     /// Holds the command back while too many keyspace events wait to be compared with patterns.
     private void requireRoomForEvents() {
-        if (shared.notifications().isBehind()) {
+        if (notifications.isBehind()) {
             throw Route.MEMORY_IS_SHORT;
         }
     }
@@ -656,7 +694,7 @@ public final class Dispatcher implements Runner {
     }
 
     static int slotOf(Command command, Call call) {
-        return command.hasOneKey() ? call.at(command.firstKey).slot() : NO_SLOT;
+        return command.hasOneKey() ? call.at(command.firstKey).slot() : Frame.NO_SLOT;
     }
 
     /// Notes that a session's script has read keys, for client-side caching. The keys are locked.
@@ -687,10 +725,8 @@ public final class Dispatcher implements Runner {
         }
     }
 
-    /// Tries to serve the clients blocked on a key. Runs as a task of its own on this dispatcher's event loop.
-    ///
-    /// @param only the client that has deferred this key; null for all clients
-    void retry(KeyWaits.Queue queue, @Nullable KeyWait only) {
+    @Override
+    public void retry(KeyWaits.Queue queue, @Nullable KeyWait only) {
         if (handoff.isActive()) {
             handoff.standby().retry(queue, only);
             return;

@@ -14,6 +14,7 @@ import io.redpoll.node.session.Session;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.Slice;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
@@ -21,7 +22,7 @@ import java.util.stream.IntStream;
 /// of whole databases. Each event loop has one instance.
 final class DispatcherServices implements DispatchControl {
     private final Dispatcher dispatcher;
-    private final DispatchContext shared;
+    private final AtomicLong flushCount;
     private final ServingState state;
     private final Keyspace keyspace;
     private final ChangeNotifier notifier;
@@ -31,6 +32,8 @@ final class DispatcherServices implements DispatchControl {
     private final Access access;
     private final CommandJournaller recorder;
     private final HeldSlots held;
+    private final Router router;
+    private final LoopHandoff handoff;
     private final Execution execution;
     private final SessionWatches watchedKeys;
     private final TransactionDispatcher transactions;
@@ -39,26 +42,34 @@ final class DispatcherServices implements DispatchControl {
 
     DispatcherServices(
             Dispatcher dispatcher,
-            DispatchContext shared,
+            ServingState state,
+            Keyspace keyspace,
+            KeyWaits waits,
+            Counters allCounters,
+            AtomicLong flushCount,
             CommandTimer timer,
             Access access,
             CommandJournaller recorder,
             HeldSlots held,
+            Router router,
+            LoopHandoff handoff,
             Execution execution,
             SessionWatches watchedKeys,
             TransactionDispatcher transactions,
             ScriptDispatcher script) {
         this.dispatcher = dispatcher;
-        this.shared = shared;
-        this.state = shared.state();
-        this.keyspace = shared.keyspace();
+        this.flushCount = flushCount;
+        this.state = state;
+        this.keyspace = keyspace;
         this.notifier = execution.notifier();
-        this.waits = shared.keyWaits();
-        this.allCounters = shared.counters();
+        this.waits = waits;
+        this.allCounters = allCounters;
         this.timer = timer;
         this.access = access;
         this.recorder = recorder;
         this.held = held;
+        this.router = router;
+        this.handoff = handoff;
         this.execution = execution;
         this.watchedKeys = watchedKeys;
         this.transactions = transactions;
@@ -98,7 +109,6 @@ final class DispatcherServices implements DispatchControl {
 
     @Override
     public boolean isBelowCeiling(long moreBytes) {
-        var keyspace = shared.keyspace();
         return !keyspace.exceeds(keyspace.ceilingBytes(), moreBytes);
     }
 
@@ -122,7 +132,7 @@ final class DispatcherServices implements DispatchControl {
         var session = call.session();
         boolean isTransaction = transactions.isRunning();
         if (bounds.everywhere() && !held.holdsAll()) {
-            dispatcher.router().widenToAll(call);
+            router.widenToAll(call);
             dispatcher.afterLocking();
         }
         int holding = bounds.isReadOnly()
@@ -137,7 +147,7 @@ final class DispatcherServices implements DispatchControl {
             throw refused;
         }
         if (held.holdsAll() && !isTransaction) {
-            dispatcher.router().requireNothingFrozen();
+            router.requireNothingFrozen();
         }
         access.holdsAllLocks(held.holdsAll());
         if (!isTransaction) {
@@ -164,8 +174,8 @@ final class DispatcherServices implements DispatchControl {
 
     @Override
     public void handOffLoop() {
-        dispatcher.handoff().begin();
-        if (!dispatcher.handoff().isActive() && dispatcher.waker().mayMove()) {
+        handoff.begin();
+        if (!handoff.isActive() && dispatcher.waker().mayMove()) {
             throw OffloadException.INSTANCE;
         }
     }
@@ -177,7 +187,7 @@ final class DispatcherServices implements DispatchControl {
 
     @Override
     public boolean isStandby() {
-        return dispatcher.handoff().isStandby();
+        return handoff.isStandby();
     }
 
     @Override
@@ -207,8 +217,8 @@ final class DispatcherServices implements DispatchControl {
     @Override
     public void await(Call call, AwaitedKeys awaited) {
         var origin = dispatcher.origin();
-        var home = origin == null ? dispatcher : origin.dispatcher();
-        var wait = new KeyWait(waits, home, allCounters, call, awaited, otherSlots(call, awaited));
+        var loop = origin == null ? dispatcher : origin.loop();
+        var wait = new KeyWait(waits, loop, allCounters, call, awaited, otherSlots(call, awaited));
         if (origin == null) {
             wait.begin(call);
         } else {
@@ -240,14 +250,14 @@ final class DispatcherServices implements DispatchControl {
     @Override
     public void flush(int database) {
         notifier.flush(database, this::exists);
-        shared.flushed();
+        flushCount.incrementAndGet();
         execution.changedMore();
     }
 
     @Override
     public void exchange(int one, int other) {
         notifier.swap(one, other, this::exists);
-        shared.flushed();
+        flushCount.incrementAndGet();
         execution.changedMore();
     }
 

@@ -11,6 +11,7 @@ import io.redpoll.node.command.Handler;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.journal.Frame;
 import io.redpoll.node.metrics.LoopCounters;
 import io.redpoll.node.pubsub.Invalidator;
 import io.redpoll.node.pubsub.Notifications;
@@ -63,23 +64,27 @@ final class Execution implements KeyChangeListener {
     private long groupBeganBytes;
 
     Execution(
-            DispatchContext shared,
+            ServingState state,
+            Keyspace keyspace,
+            Notifications notifications,
+            KeyWaits waits,
+            LongCommands longCommands,
             Access access,
             HeldSlots held,
             CommandJournaller recorder,
             ChangeNotifier notifier,
             LoopCounters counters) {
-        this.state = shared.state();
-        this.keyspace = shared.keyspace();
+        this.state = state;
+        this.keyspace = keyspace;
         this.access = access;
         this.held = held;
         this.recorder = recorder;
         this.notifier = notifier;
-        this.notifications = shared.notifications();
+        this.notifications = notifications;
         this.invalidator = notifier.invalidator();
 
-        this.waits = shared.keyWaits();
-        this.longCommands = shared.longCommands();
+        this.waits = waits;
+        this.longCommands = longCommands;
         this.counters = counters;
         access.listen(this);
     }
@@ -100,7 +105,7 @@ final class Execution implements KeyChangeListener {
 
     /// Runs a command's handler and journals what it changed.
     ///
-    /// @param slot the slot of the command's keys; [Dispatcher#NO_SLOT] if they are in several slots
+    /// @param slot the slot of the command's keys; [Frame#NO_SLOT] if they are in several slots
     /// @param start the address of the request as received in RESP; 0 if it was not received as RESP
     /// @param length the size of the request in bytes
     /// @throws CommandException the error for the caller, or [Route#LATER] from a command that runs others

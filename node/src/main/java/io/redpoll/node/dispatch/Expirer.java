@@ -1,10 +1,13 @@
 package io.redpoll.node.dispatch;
 
 import io.redpoll.node.changes.ChangeNotifier;
+import io.redpoll.node.changes.KeyspaceObservers;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.metrics.LatencyEvents;
+import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.FieldNames;
@@ -37,7 +40,9 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     private final Keyspace keyspace;
     private final Clock clock;
     private final MonotonicClock time;
-    private final DispatchContext shared;
+    private final Counters counters;
+    private final Notifications notifications;
+    private final Evictions evictions;
     private final ChangeNotifier notifier;
     private final LatencyEvents latency;
     private final CommandJournaller recorder;
@@ -49,15 +54,25 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     private volatile boolean active = true;
     private volatile boolean closed;
 
-    public Expirer(DispatchContext shared, MonotonicClock time) {
-        this.state = shared.state();
-        this.keyspace = shared.keyspace();
-        this.clock = shared.clock();
+    public Expirer(
+            ServingState state,
+            Keyspace keyspace,
+            Journal journal,
+            Clock clock,
+            Counters counters,
+            LatencyEvents latency,
+            KeyspaceObservers observers,
+            Evictions evictions,
+            MonotonicClock time) {
+        this.state = state;
+        this.keyspace = keyspace;
+        this.clock = clock;
         this.time = time;
-        this.shared = shared;
-        this.notifier = shared.observers().newNotifier();
-        this.latency = shared.logs().latency;
-        Journal journal = shared.journal();
+        this.counters = counters;
+        this.notifications = observers.notifications();
+        this.evictions = evictions;
+        this.notifier = observers.newNotifier();
+        this.latency = latency;
         this.recorder = new CommandJournaller(journal);
         this.thread = Thread.ofPlatform().name("expirer").daemon().unstarted(this::run);
         state.onLift(lifted -> {
@@ -140,7 +155,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
                 long beganNs = time.nowNs();
                 keyspace.expireCycle(access, clock.nowMs(), this::mayRemove);
                 long tookNs = time.nowNs() - beganNs;
-                shared.counters().expiringNs.add(tookNs);
+                counters.expiringNs.add(tookNs);
                 latency.took("expire-cycle", tookNs);
                 trim(access);
                 notifier.invalidator().endBatch();
@@ -163,7 +178,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
         long nowNs = time.nowNs();
         if (!isMemoryShort || nowNs - trimmedNs >= TRIM_PERIOD_NS) {
             access.begin(0, clock.nowMs());
-            isMemoryShort = !shared.trim(access);
+            isMemoryShort = !evictions.trim(access);
             trimmedNs = nowNs;
         }
     }
@@ -176,7 +191,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
 
     @Override
     public boolean isBehind() {
-        return shared.notifications().isBehind();
+        return notifications.isBehind();
     }
 
     @Override

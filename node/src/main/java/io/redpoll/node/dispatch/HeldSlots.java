@@ -370,7 +370,7 @@ public final class HeldSlots {
         severalCount = kept;
     }
 
-    /// The slot of the set, or [Dispatcher#NO_SLOT] if it has several.
+    /// The slot of the set, or [Frame#NO_SLOT] if it has several.
     int onlySlot() {
         return severalCount == 1 ? several[0] : Frame.NO_SLOT;
     }

@@ -7,6 +7,7 @@ import io.redpoll.node.session.Caller;
 import io.redpoll.node.session.DiscardingConnection;
 import io.redpoll.node.session.Session;
 import io.redpoll.node.store.Access;
+import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
@@ -36,16 +37,18 @@ public final class InternalClient implements AutoCloseable {
 
     private static final int UNLINK_BYTES_MAX = 64 << 10;
 
-    private final DispatchContext dispatch;
+    private final InternalClients pool;
+    private final Keyspace keyspace;
     private final Dispatcher dispatcher;
     private final Session session;
     private final RespWriter text = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
     private final RespReader reader = new RespReader(LIMITS);
     private final Requests requests = new Requests();
 
-    public InternalClient(DispatchContext dispatch) throws TooManyClientsException {
-        this.dispatch = dispatch;
-        dispatcher = dispatch.borrowDispatcher();
+    InternalClient(InternalClients pool, Dispatcher dispatcher, Keyspace keyspace) {
+        this.pool = pool;
+        this.dispatcher = dispatcher;
+        this.keyspace = keyspace;
         dispatcher.handoff().runWithoutLoop();
         session = Session.withoutClient(
                 Caller.INTERNAL, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
@@ -172,7 +175,6 @@ public final class InternalClient implements AutoCloseable {
     ///
     /// @return the number of keys; if it is 0, nothing was written
     public int writeUnlink(int database, int slot) {
-        var keyspace = dispatch.keyspace();
         if (keyspace.size(database, slot) == 0) {
             return 0;
         }
@@ -211,7 +213,7 @@ public final class InternalClient implements AutoCloseable {
     public void close() {
         comeBack();
         dispatcher.closed(session);
-        dispatch.giveBack(dispatcher);
+        pool.release(dispatcher);
         text.release();
         session.reply().release();
     }

@@ -46,7 +46,7 @@ final class KeyWait implements Waiting {
     static final int ERROR_BYTES_MAX = 512;
 
     private final KeyWaits waits;
-    private final Dispatcher home;
+    private final ClientLoop loop;
     private final Counters counters;
     private final Session session;
     private final Command command;
@@ -77,15 +77,14 @@ final class KeyWait implements Waiting {
     /// Used only by the session's event loop.
     private @Nullable Future<?> nextRetry;
 
-    /// @param home the dispatcher of the session's event loop
     /// @param otherSlots the slots of keys that the command needs but does not wait for
-    KeyWait(KeyWaits waits, Dispatcher home, Counters counters, Call call, AwaitedKeys awaited, int[] otherSlots) {
+    KeyWait(KeyWaits waits, ClientLoop loop, Counters counters, Call call, AwaitedKeys awaited, int[] otherSlots) {
         this.heapBytes = KeyWaits.heapBytes(call, awaited);
         call.memory().reserve(call.command().isWrite ? 0 : call.bytesFrom(0)); // a write has done that already
         this.session = call.session().delegation().client();
         session.hold(heapBytes); // before anything changes, because both may throw
         this.waits = waits;
-        this.home = home;
+        this.loop = loop;
         this.counters = counters;
         this.command = call.command();
         this.awaited = awaited;
@@ -155,7 +154,7 @@ final class KeyWait implements Waiting {
             return;
         }
         if (queues.hasNext() && delayMs.getAsLong() <= 0) {
-            home.retry(queues.next(), null);
+            loop.retry(queues.next(), null);
             var _ = session.connection().schedule(() -> retryNext(queues), 0);
         } else {
             scheduleRetry();
@@ -195,7 +194,7 @@ final class KeyWait implements Waiting {
         var queue = pollDeferred();
         if (queue != null) {
             var _ = session.connection().schedule(this::retryDeferred, 0);
-            home.retry(queue, this);
+            loop.retry(queue, this);
         }
     }
 
@@ -294,7 +293,7 @@ final class KeyWait implements Waiting {
 
     /// Tries again to serve the clients of a queue. Called on the event loop of this client.
     void retry(KeyWaits.Queue queue) {
-        home.retry(queue, null);
+        loop.retry(queue, null);
     }
 
     /// In cluster mode: ends the wait if its keys are served elsewhere. While the owner is unknown, the wait continues.
@@ -400,7 +399,7 @@ final class KeyWait implements Waiting {
     }
 
     private void goOn() {
-        home.unblocked(command);
+        loop.unblocked(command);
         releaseHeap();
         cancelTimeout();
         session.wake();

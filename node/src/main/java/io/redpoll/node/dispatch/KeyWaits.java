@@ -2,6 +2,7 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.changes.KeyspaceObserver;
 import io.redpoll.node.changes.NamedKey;
+import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.AwaitedKeys;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.error.CommandException;
@@ -44,7 +45,7 @@ public final class KeyWaits implements KeyspaceObserver {
         /// then.
         volatile byte[] key;
 
-        /// Whether the clients are to be [served by a worker][Workers#serve].
+        /// Whether the clients are to be [served by a worker][Offloader#serve].
         volatile boolean isSlow;
 
         private final int slot;
@@ -82,6 +83,8 @@ public final class KeyWaits implements KeyspaceObserver {
         boolean isDue;
     }
 
+    private final ServingState state;
+
     /// The size of the replies that have not reached their clients' event loops yet.
     final AtomicLong undeliveredBytes = new AtomicLong();
 
@@ -95,6 +98,10 @@ public final class KeyWaits implements KeyspaceObserver {
     private final Runnable retryPostponed = this::retryPostponed;
     private final AtomicIntegerArray entriesOfSlot = new AtomicIntegerArray(HashSlot.COUNT);
     private volatile boolean any;
+
+    public KeyWaits(ServingState state) {
+        this.state = state;
+    }
 
     /// Estimates the heap memory that a wait will need.
     ///
@@ -329,9 +336,26 @@ public final class KeyWaits implements KeyspaceObserver {
         }
     }
 
-    /// Ends all waits with an error.
-    void endAll(CommandException reason) {
-        all().forEach(wait -> wait.unblock(reason));
+    /// Called when this node has become the master, or when commands are no longer held back: tries again to serve
+    /// clients that are blocked on keys.
+    public void resumeAll() {
+        redirectAll();
+        retryAll(-1);
+    }
+
+    /// Called when this node is no longer the master: clients that wait for keys get an error. In a cluster they
+    /// are redirected instead, as soon as the map names the new master: [#redirectAll()].
+    public void failAll() {
+        if (!state.isClusterEnabled()) {
+            all().forEach(wait -> wait.unblock(CommandException.UNBLOCKED));
+        }
+    }
+
+    /// Called when the slot map has changed: redirects clients that are blocked on keys of other nodes' slots.
+    public void redirectAll() {
+        if (state.isClusterEnabled()) {
+            all().forEach(wait -> wait.redirect(state));
+        }
     }
 
     synchronized List<KeyWait> all() {
@@ -339,19 +363,19 @@ public final class KeyWaits implements KeyspaceObserver {
     }
 
     /// Number of keys on which clients are blocked.
-    synchronized int keys() {
+    public synchronized int keyCount() {
         return queueOfKey.size();
     }
 
     /// Number of keys with blocked clients that get an error if the key is deleted.
-    synchronized long lossMindedKeys() {
+    public synchronized long keyCountFailingOnDeletion() {
         return queueOfKey.values().stream()
                 .filter(queue -> queue.failingOnDeletion > 0)
                 .count();
     }
 
     /// Number of waits with a timeout.
-    synchronized long timed() {
+    public synchronized long waitCountWithTimeout() {
         return waits.stream().filter(wait -> wait.awaited().timeoutMs() > 0).count();
     }
 }

@@ -19,7 +19,7 @@ public final class LongCommands {
     private volatile boolean isEverythingHeld;
     private volatile Runnable whenOverdue = () -> {};
 
-    LongCommands(ServingState state, Pauses pauses) {
+    public LongCommands(ServingState state, Pauses pauses) {
         this.state = state;
         this.pauses = pauses;
     }

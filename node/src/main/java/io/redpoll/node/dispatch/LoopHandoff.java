@@ -5,6 +5,7 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.session.Connection;
 import io.redpoll.node.session.DiscardingConnection;
 import io.redpoll.node.session.Session;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Frees an event loop from a slow command that cannot restart on a worker thread: a script that has written, or a
@@ -14,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// The standby thread cannot hand the loop off again. It sends scripts and transactions to worker threads, and holds
 /// transactions with a connection command back.
 final class LoopHandoff {
-    private final DispatchContext shared;
+    private final LongCommands longCommands;
+    private final Supplier<Dispatcher> standbys;
     private final HeldSlots held;
 
     /// The connection of the batch in progress, if it has a command that may hand off the loop.
@@ -27,8 +29,10 @@ final class LoopHandoff {
     private boolean isStandby;
     private boolean hasNoLoop;
 
-    LoopHandoff(DispatchContext shared, HeldSlots held) {
-        this.shared = shared;
+    /// @param standbys creates the second dispatcher, when it is first needed
+    LoopHandoff(LongCommands longCommands, Supplier<Dispatcher> standbys, HeldSlots held) {
+        this.longCommands = longCommands;
+        this.standbys = standbys;
         this.held = held;
     }
 
@@ -55,7 +59,7 @@ final class LoopHandoff {
     /// Hands the event loop off until [#endBatch()], if that is possible and has not happened yet.
     void begin() {
         if (command == null && (hasNoLoop || connection.mayHandOffLoop())) {
-            command = shared.longCommands().begin(held.holdsAll());
+            command = longCommands.begin(held.holdsAll());
             held.keepForLong();
             connection.handOffLoop();
         }
@@ -83,7 +87,7 @@ final class LoopHandoff {
     /// The dispatcher that the event loop must use while the handoff [is active][#isActive()].
     Dispatcher standby() {
         if (standby == null) {
-            standby = shared.dispatcher();
+            standby = standbys.get();
             standby.handoff().isStandby = true;
         }
         return standby;

@@ -28,7 +28,7 @@ public final class Monitors {
     private volatile boolean any;
     private volatile LongSupplier unsentBytesMax = () -> 0;
 
-    Monitors(Clock clock) {
+    public Monitors(Clock clock) {
         this.clock = clock;
     }
 

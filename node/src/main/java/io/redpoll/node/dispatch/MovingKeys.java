@@ -2,6 +2,7 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.node.journal.Frame;
 import io.redpoll.node.store.Access;
 import io.redpoll.platform.bytes.Slice;
 
@@ -16,7 +17,7 @@ final class MovingKeys {
     private int present;
     private int missing;
     private boolean hasKeyInTransit;
-    private int slot = Dispatcher.NO_SLOT;
+    private int slot = Frame.NO_SLOT;
 
     MovingKeys(Access access, KeysInTransit inTransit) {
         this.access = access;
@@ -28,7 +29,7 @@ final class MovingKeys {
         present = 0;
         missing = 0;
         hasKeyInTransit = false;
-        slot = Dispatcher.NO_SLOT;
+        slot = Frame.NO_SLOT;
     }
 
     /// Adds the keys of a command. Their bytes must stay at the same address until all keys have been added.
@@ -41,7 +42,7 @@ final class MovingKeys {
     }
 
     private void add(int database, Slice key) {
-        if (slot == Dispatcher.NO_SLOT) {
+        if (slot == Frame.NO_SLOT) {
             slot = key.slot();
             first.point(key);
         } else {
@@ -55,7 +56,7 @@ final class MovingKeys {
         }
     }
 
-    /// The slot of the keys; [Dispatcher#NO_SLOT] if there are none.
+    /// The slot of the keys; [Frame#NO_SLOT] if there are none.
     int slot() {
         return slot;
     }

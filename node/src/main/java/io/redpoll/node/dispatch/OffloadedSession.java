@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs a client's command on a thread other than the client's event loop, with a session that mirrors the client's.
 /// Used by one thread.
-public final class OffloadedSession {
+final class OffloadedSession {
     private static final long RETRY_NS = 1_000_000;
 
     private final Dispatcher dispatcher;
@@ -27,7 +27,7 @@ public final class OffloadedSession {
     /// What a command sees of the client's session, as it was when the command began.
     ///
     /// @param transaction a copy of the transaction for EXEC; null for other commands
-    public record Client(
+    record Client(
             Session session,
             @Nullable Transaction transaction,
             int db,
@@ -36,7 +36,7 @@ public final class OffloadedSession {
             boolean isAsking,
             boolean isNoTouch,
             boolean remembersReads) {
-        public static Client of(Session session) {
+        static Client of(Session session) {
             var transaction = session.transaction();
             return new Client(
                     session,
@@ -57,16 +57,16 @@ public final class OffloadedSession {
     /// @param masterPeriod see [ReplyDependencies#takeDataSeen()]
     /// @param db the selected database: a transaction may contain SELECT
     /// @param isReadonly see [ClientOptions#isReadonly()]: a transaction may contain READONLY
-    public record Reply(@Nullable ByteBuf bytes, long position, long masterPeriod, int db, boolean isReadonly) {
-        public void release() {
+    record Reply(@Nullable ByteBuf bytes, long position, long masterPeriod, int db, boolean isReadonly) {
+        void release() {
             if (bytes != null) {
                 bytes.release();
             }
         }
     }
 
-    public OffloadedSession(DispatchContext dispatch) {
-        dispatcher = dispatch.dispatcher();
+    OffloadedSession(Dispatcher dispatcher) {
+        this.dispatcher = dispatcher;
         dispatcher.beOfWorker();
         session = Session.withoutClient(
                 Caller.CLIENT, DiscardingConnection.SCRIPT, new RespWriter(ByteBufAllocator.DEFAULT));

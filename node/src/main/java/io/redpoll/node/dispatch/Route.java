@@ -6,6 +6,7 @@ import io.redpoll.node.cluster.SlotState;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.journal.Frame;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.session.Caller;
 import io.redpoll.node.session.Session;
@@ -233,7 +234,7 @@ final class Route {
     /// Checks again whether this node may write, with the slot locked.
     ///
     /// @param restrictions the current restrictions, at least one of which stops writes
-    /// @param slot the command's slot; [Dispatcher#NO_SLOT] if the command works on more than one
+    /// @param slot the command's slot; [Frame#NO_SLOT] if the command works on more than one
     static @Nullable CommandException checkMaster(
             int restrictions, int slot, Command command, Session session, ServingState state, Journal journal) {
         if (session.caller() == Caller.MASTER) {
@@ -250,7 +251,7 @@ final class Route {
         if ((restrictions & ServingState.REPLICA) == 0) {
             return CommandException.LOADING;
         }
-        if (!state.isClusterEnabled() || slot == Dispatcher.NO_SLOT) {
+        if (!state.isClusterEnabled() || slot == Frame.NO_SLOT) {
             return CommandException.READ_ONLY;
         }
         var elsewhere = check(slot, command, session, state);

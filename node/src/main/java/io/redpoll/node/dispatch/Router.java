@@ -5,6 +5,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.journal.Frame;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.session.Caller;
 import io.redpoll.node.session.Session;
@@ -77,7 +78,7 @@ final class Router {
     /// Locks all slots, for a write without keys.
     void lockAll(Call call) {
         held.holdAll();
-        requireStillMaster(Dispatcher.NO_SLOT, call.command(), call.session());
+        requireStillMaster(Frame.NO_SLOT, call.command(), call.session());
         requireNothingFrozen();
     }
 
@@ -120,7 +121,7 @@ final class Router {
     /// Checks again, with the lock held, that this node may write. This is needed because a thread that stops writes
     /// first sets the restriction, and then takes and releases each lock.
     ///
-    /// @param slot the command's slot; [Dispatcher#NO_SLOT] if the command works on more than one
+    /// @param slot the command's slot; [Frame#NO_SLOT] if the command works on more than one
     void requireStillMaster(int slot, Command command, Session session) {
         int restrictions = state.restrictions();
         if (!command.isWrite
@@ -199,10 +200,10 @@ final class Router {
     /// Adds the slots of a queued command to the set of slots to lock. In cluster mode, all commands of a transaction
     /// must work on one slot, which this node serves.
     ///
-    /// @return that slot; [Dispatcher#NO_SLOT] if cluster mode is off or the command has no keys
+    /// @return that slot; [Frame#NO_SLOT] if cluster mode is off or the command has no keys
     int addRouted(Session session, Command command, Call call) {
         addSlots(command, call);
         route(command, session);
-        return state.isClusterEnabled() && positions.count() > 0 ? held.firstAdded() : Dispatcher.NO_SLOT;
+        return state.isClusterEnabled() && positions.count() > 0 ? held.firstAdded() : Frame.NO_SLOT;
     }
 }

@@ -6,6 +6,7 @@ import io.redpoll.node.command.Authorization;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandFinder;
+import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyPositions;
@@ -13,12 +14,14 @@ import io.redpoll.node.command.ScriptCalls;
 import io.redpoll.node.command.ScriptFlags;
 import io.redpoll.node.command.UndeclaredKeyException;
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.session.Caller;
 import io.redpoll.node.session.Session;
 import io.redpoll.node.store.Access;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.BitSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -41,10 +44,14 @@ final class ScriptDispatcher implements ScriptCalls {
 
     private final Dispatcher dispatcher;
     private final CommandTimer timer;
-    private final DispatchContext shared;
+    private final Counters counters;
+    private final LongCommands longCommands;
+    private final AtomicBoolean scriptsMayDebug;
     private final CommandFinder finder;
     private final ServingState state;
     private final HeldSlots held;
+    private final Router router;
+    private final LoopHandoff handoff;
     private final Session session;
     private final KeyPositions positions = new KeyPositions();
     private final KeyPositions outerPositions = new KeyPositions();
@@ -70,14 +77,29 @@ final class ScriptDispatcher implements ScriptCalls {
     /// Set if writes were stopped before the script had their locks. It lasts until the script ends.
     private @Nullable CommandException refusalOfWrites;
 
-    ScriptDispatcher(Dispatcher dispatcher, CommandTimer timer, DispatchContext shared, Access access, HeldSlots held) {
+    ScriptDispatcher(
+            Dispatcher dispatcher,
+            CommandTimer timer,
+            ServingState state,
+            CommandTable table,
+            Counters counters,
+            LongCommands longCommands,
+            AtomicBoolean scriptsMayDebug,
+            Access access,
+            HeldSlots held,
+            Router router,
+            LoopHandoff handoff) {
         this.dispatcher = dispatcher;
         this.timer = timer;
-        this.shared = shared;
-        this.finder = new CommandFinder(shared.table(), false);
-        this.state = shared.state();
+        this.counters = counters;
+        this.longCommands = longCommands;
+        this.scriptsMayDebug = scriptsMayDebug;
+        this.finder = new CommandFinder(table, false);
+        this.state = state;
         this.access = access;
         this.held = held;
+        this.router = router;
+        this.handoff = handoff;
         this.session = Session.forScripts(
                 new RespWriter(ByteBufAllocator.DEFAULT), () -> outerMayMove && mayRestart(), access::tryReplicaRoom);
     }
@@ -159,7 +181,7 @@ final class ScriptDispatcher implements ScriptCalls {
         try {
             walk(arguments, count);
         } catch (CommandException e) {
-            shared.counters().error(e.code());
+            counters.error(e.code());
             throw e;
         }
     }
@@ -182,7 +204,7 @@ final class ScriptDispatcher implements ScriptCalls {
             throw CommandException.SCRIPT_UNKNOWN_COMMAND;
         }
         boolean isExempt =
-                shared.scriptsMayDebug() && command.name.equals("debug") && count > 1 && arguments[1].is("PROTOCOL");
+                scriptsMayDebug.get() && command.name.equals("debug") && count > 1 && arguments[1].is("PROTOCOL");
         var refused = Admission.inScript(command, count, bounds, restrictions, hasRoom || written, isExempt);
         if (refused != null) {
             timer.refused(command);
@@ -276,7 +298,7 @@ final class ScriptDispatcher implements ScriptCalls {
             if (!held.holds(slot)) {
                 takeAnother(slot, command);
             }
-            if (dispatcher.router().mayHaveMoved(slot)) {
+            if (router.mayHaveMoved(slot)) {
                 requireHere(key, command);
             }
         }
@@ -328,8 +350,8 @@ final class ScriptDispatcher implements ScriptCalls {
 
     /// Hands the event loop off if the script may have to wait for the lock of a slow command.
     private void expectWait() {
-        if (shared.longCommands().any()) {
-            dispatcher.handoff().begin();
+        if (longCommands.any()) {
+            handoff.begin();
         }
     }
 

@@ -10,6 +10,7 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.journal.Frame;
 import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.session.Caller;
 import io.redpoll.node.session.Session;
@@ -43,6 +44,8 @@ final class TransactionDispatcher {
     private final Notifications notifications;
     private final Access access;
     private final HeldSlots held;
+    private final Router router;
+    private final LoopHandoff handoff;
     private final CommandJournaller recorder;
     private final CommandTimer timer;
     private final SessionWatches watchedKeys;
@@ -55,18 +58,23 @@ final class TransactionDispatcher {
 
     TransactionDispatcher(
             Dispatcher dispatcher,
-            DispatchContext shared,
+            ServingState state,
+            Notifications notifications,
             Access access,
             HeldSlots held,
+            Router router,
+            LoopHandoff handoff,
             CommandJournaller recorder,
             CommandTimer timer,
             SessionWatches watchedKeys,
             MovingKeys moving) {
         this.dispatcher = dispatcher;
-        this.state = shared.state();
-        this.notifications = shared.notifications();
+        this.state = state;
+        this.notifications = notifications;
         this.access = access;
         this.held = held;
+        this.router = router;
+        this.handoff = handoff;
         this.recorder = recorder;
         this.timer = timer;
         this.watchedKeys = watchedKeys;
@@ -121,7 +129,7 @@ final class TransactionDispatcher {
             throw OffloadException.INSTANCE;
         }
         boolean isMovable = session.mayMove();
-        if (isMovable && dispatcher.handoff().isStandby()) {
+        if (isMovable && handoff.isStandby()) {
             leaveLoop(transaction); // it may take longer than estimated
         }
         if (isMovable && STEPS_OF_AN_ARGUMENT * transaction.count() > Call.STEPS_ON_LOOP_MAX) {
@@ -180,10 +188,10 @@ final class TransactionDispatcher {
         if (!transaction.needsConnection()) {
             throw OffloadException.INSTANCE;
         }
-        if (dispatcher.handoff().isStandby()) {
+        if (handoff.isStandby()) {
             throw Route.LATER;
         }
-        dispatcher.handoff().begin();
+        handoff.begin();
     }
 
     /// Takes the locks of all queued and watched keys, or all locks if a command uses other keys as well.
@@ -192,7 +200,7 @@ final class TransactionDispatcher {
         boolean everything = false;
         boolean mayReplicate = false;
         @Nullable Command write = null;
-        int slot = Dispatcher.NO_SLOT;
+        int slot = Frame.NO_SLOT;
         for (int i = 0; i < queued.count(); i++) {
             var command = dispatcher.commandOf(session, queued, i);
             write = command.isWrite ? command : write;
@@ -200,9 +208,9 @@ final class TransactionDispatcher {
             everything |= command.looksElsewhere || command.group() == Group.SCRIPTING;
             if (command.hasKeys()) {
                 var queuedCall = callOf(session, command, i);
-                int first = dispatcher.router().addRouted(session, command, queuedCall);
-                dispatcher.router().requireKeysThawed(queuedCall);
-                slot = first == Dispatcher.NO_SLOT ? slot : first;
+                int first = router.addRouted(session, command, queuedCall);
+                router.requireKeysThawed(queuedCall);
+                slot = first == Frame.NO_SLOT ? slot : first;
             } else {
                 everything |= command.isWrite || command.isRead;
             }
@@ -210,7 +218,7 @@ final class TransactionDispatcher {
         if (everything) {
             held.holdAll();
             access.holdsAllLocks(true);
-            dispatcher.router().requireNothingFrozen();
+            router.requireNothingFrozen();
         } else {
             watchedKeys.addSlots(transaction.watcher());
             held.lockAdded();
@@ -219,9 +227,9 @@ final class TransactionDispatcher {
             throw Route.LATER; // as for a write: the thread that stops writes takes and releases each lock afterwards
         }
         if (write != null) {
-            dispatcher.router().requireStillMaster(slot, write, session);
+            router.requireStillMaster(slot, write, session);
         }
-        if (slot != Dispatcher.NO_SLOT && dispatcher.router().mayHaveMoved(slot)) {
+        if (slot != Frame.NO_SLOT && router.mayHaveMoved(slot)) {
             requireKeys(session, write);
         }
     }
@@ -240,8 +248,8 @@ final class TransactionDispatcher {
                 last = last == null ? command : last;
             }
         }
-        if (last != null && moving.slot() != Dispatcher.NO_SLOT) {
-            dispatcher.router().requireKeys(moving, last, session);
+        if (last != null && moving.slot() != Frame.NO_SLOT) {
+            router.requireKeys(moving, last, session);
         }
     }
 
@@ -354,7 +362,7 @@ final class TransactionDispatcher {
             for (int i = 0; i < queued.count(); i++) {
                 long elapsedNs = timer.sinceNs() - beganNs;
                 if (elapsedNs > LoopLimits.TRANSACTION_NS_MAX) {
-                    dispatcher.handoff().begin();
+                    handoff.begin();
                 }
                 runOne(session, i, elapsedNs);
                 if (session.replyLimit().refusalCount() != refusals) {

@@ -20,12 +20,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Threads for slow commands, so that no event loop waits for one. Safe for any thread.
-final class Workers implements AutoCloseable {
+final class Workers implements Offloader, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Workers.class.getName());
 
     /// How many commands run at once; others wait.
@@ -60,17 +61,16 @@ final class Workers implements AutoCloseable {
     private final AtomicBoolean isWakerScheduled = new AtomicBoolean();
     private final KeyWaits waits;
 
-    Workers(DispatchContext dispatch, LongCommands longCommands) {
-        this.waits = dispatch.keyWaits();
+    /// @param dispatchers creates the dispatcher of a thread
+    Workers(KeyWaits waits, LongCommands longCommands, Supplier<Dispatcher> dispatchers) {
+        this.waits = waits;
         this.longCommands = longCommands;
-        this.standIns = ThreadLocal.withInitial(() -> new OffloadedSession(dispatch));
+        this.standIns = ThreadLocal.withInitial(() -> new OffloadedSession(dispatchers.get()));
         longCommands.whenOverdue(this::refuseWaiting);
     }
 
-    /// Moves the call to a worker thread. Its session waits until the reply is ready.
-    ///
-    /// @param from the dispatcher of the session's event loop
-    void take(Call call, Dispatcher from) {
+    @Override
+    public void offload(Call call, ClientLoop from) {
         var session = call.session();
         var client = OffloadedSession.Client.of(session);
         int arguments = call.count();
@@ -84,8 +84,8 @@ final class Workers implements AutoCloseable {
         refuseWaiting();
     }
 
-    /// Serves the clients of a key soon, because that would take too long on an event loop.
-    void serve(KeyWaits.Queue queue) {
+    @Override
+    public void serve(KeyWaits.Queue queue) {
         queue.isSlow = true;
         if (!isWakerScheduled.getAndSet(true)) {
             waker.execute(this::serveSlowQueues);
@@ -218,7 +218,7 @@ final class Workers implements AutoCloseable {
     /// A session's wait for its command to finish on a worker thread. Used on the session's event loop.
     private final class Turn implements Waiting, CommandOrigin {
         private final Session session;
-        private final Dispatcher dispatcher;
+        private final ClientLoop loop;
         private final int requestBytes;
         private final Runnable atEnd;
 
@@ -237,9 +237,9 @@ final class Workers implements AutoCloseable {
         private volatile @Nullable CommandException interruption;
 
         /// @param atEnd completes the command before its session continues
-        Turn(Session session, Dispatcher dispatcher, int requestBytes, Runnable atEnd) {
+        Turn(Session session, ClientLoop loop, int requestBytes, Runnable atEnd) {
             this.session = session;
-            this.dispatcher = dispatcher;
+            this.loop = loop;
             this.requestBytes = requestBytes;
             this.atEnd = atEnd;
         }
@@ -266,8 +266,8 @@ final class Workers implements AutoCloseable {
         }
 
         @Override
-        public Dispatcher dispatcher() {
-            return dispatcher;
+        public ClientLoop loop() {
+            return loop;
         }
 
         @Override

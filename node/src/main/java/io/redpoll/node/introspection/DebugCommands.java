@@ -15,17 +15,19 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.config.ProtectedCommandAccess;
-import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.Expirer;
+import io.redpoll.node.dispatch.InternalClients;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.persistence.Reload;
 import io.redpoll.node.store.Access;
+import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.Glob;
 import io.redpoll.platform.bytes.Slice;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -37,20 +39,28 @@ public final class DebugCommands implements Family {
     private static final Logger LOG = Logger.getLogger(DebugCommands.class.getName());
 
     private final Supplier<ProtectedCommandAccess> allowed;
-    private final DispatchContext dispatch;
+    private final Keyspace keyspace;
+    private final AtomicBoolean scriptsMayDebug;
     private final Expirer expirer;
     private final Reload reload;
     private final Inspector inspector;
     private final Populate populate;
 
+    /// @param scriptsMayDebug set by DEBUG SET-DISABLE-DENY-SCRIPTS
     public DebugCommands(
-            Supplier<ProtectedCommandAccess> allowed, DispatchContext dispatch, Expirer expirer, Reload reload) {
+            Supplier<ProtectedCommandAccess> allowed,
+            Keyspace keyspace,
+            InternalClients internalClients,
+            AtomicBoolean scriptsMayDebug,
+            Expirer expirer,
+            Reload reload) {
         this.allowed = allowed;
-        this.dispatch = dispatch;
+        this.keyspace = keyspace;
+        this.scriptsMayDebug = scriptsMayDebug;
         this.expirer = expirer;
         this.reload = reload;
-        this.inspector = new Inspector(dispatch);
-        this.populate = new Populate(dispatch);
+        this.inspector = new Inspector(keyspace);
+        this.populate = new Populate(internalClients);
     }
 
     @Override
@@ -115,7 +125,7 @@ public final class DebugCommands implements Family {
                 call.reply().ok();
             }
             case "set-disable-deny-scripts" -> {
-                dispatch.letScriptsDebug(!argument.is("0"));
+                scriptsMayDebug.set(!argument.is("0"));
                 call.reply().ok();
             }
             case "pause-cron", "dict-resizing", "quicklist-packed-threshold", "set-skip-checksum-validation" ->
@@ -297,7 +307,6 @@ public final class DebugCommands implements Family {
             throw NOT_AN_INTEGER;
         }
         long database = call.at(2).toLong();
-        var keyspace = dispatch.keyspace();
         if (database < 0 || database >= keyspace.databases()) {
             throw CommandException.error("Out of range database");
         }

@@ -1,6 +1,5 @@
 package io.redpoll.node.introspection;
 
-import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.Slice;
@@ -11,26 +10,22 @@ import org.jspecify.annotations.Nullable;
 /// takes the locks. The caller must not hold any, so it cannot be part of a transaction. Reading does not count as a
 /// use of the key.
 final class Inspector {
-    private final DispatchContext dispatch;
+    private final Keyspace keyspace;
     private @Nullable Access reader;
 
-    Inspector(DispatchContext dispatch) {
-        this.dispatch = dispatch;
-    }
-
-    private Keyspace keyspace() {
-        return dispatch.keyspace();
+    Inspector(Keyspace keyspace) {
+        this.keyspace = keyspace;
     }
 
     /// Calls a function with the key's slot locked. The key need not exist.
     synchronized <T> T look(int database, Slice key, long nowMs, Function<Access, T> question) {
         var access = reader();
-        keyspace().locks().lock(key.slot());
+        keyspace.locks().lock(key.slot());
         try {
             access.begin(database, nowMs);
             return question.apply(access);
         } finally {
-            keyspace().locks().unlock(key.slot());
+            keyspace.locks().unlock(key.slot());
         }
     }
 
@@ -47,11 +42,11 @@ final class Inspector {
     /// The digest of all data at one moment: all other commands wait.
     String digestOfAll() {
         var all = new Digest.OfAll();
-        keyspace().locks().lockAll();
+        keyspace.locks().lockAll();
         try {
-            keyspace().showLocked(all, () -> {});
+            keyspace.showLocked(all, () -> {});
         } finally {
-            keyspace().locks().unlockAll();
+            keyspace.locks().unlockAll();
         }
         return all.toString();
     }
@@ -59,7 +54,7 @@ final class Inspector {
     private Access reader() {
         var access = reader;
         if (access == null) {
-            access = keyspace().access();
+            access = keyspace.access();
             access.touching(false);
             reader = access;
         }

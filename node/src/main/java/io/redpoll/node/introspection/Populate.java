@@ -3,8 +3,8 @@ package io.redpoll.node.introspection;
 import static io.redpoll.node.error.CommandException.OUT_OF_RANGE;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
+import io.redpoll.node.dispatch.InternalClients;
 import io.redpoll.node.dispatch.TooManyClientsException;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.memory.SwappablePages;
@@ -22,10 +22,10 @@ final class Populate {
     private static final int TEXT_BYTES = 64 << 10;
     private static final int VALUE_BYTES_MAX = 512 << 20;
 
-    private final DispatchContext dispatch;
+    private final InternalClients internalClients;
 
-    Populate(DispatchContext dispatch) {
-        this.dispatch = dispatch;
+    Populate(InternalClients internalClients) {
+        this.internalClients = internalClients;
     }
 
     /// Creates the keys `prefix:0`, `prefix:1`… with the values `value:0`, `value:1`…, then replies with OK. Existing
@@ -40,7 +40,7 @@ final class Populate {
         long bufferBytes = 2 * size; // the value, and the request that contains it
         call.session().requireRoom(bufferBytes);
         call.memory().reserve(bufferBytes);
-        try (var client = new InternalClient(dispatch);
+        try (var client = internalClients.open();
                 var arena = Arena.ofConfined()) {
             var padded = new Slice().point(SwappablePages.allocate(size, arena), (int) size);
             populate(client, call.session().db(), count, prefix, padded);

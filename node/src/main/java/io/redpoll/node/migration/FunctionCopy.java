@@ -5,8 +5,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.redpoll.node.dispatch.DispatchContext;
-import io.redpoll.node.dispatch.InternalClient;
+import io.redpoll.node.dispatch.InternalClients;
 import io.redpoll.node.dispatch.TooManyClientsException;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.proto.error.ErrorText;
@@ -35,11 +34,11 @@ final class FunctionCopy {
     ///
     /// @param map a cluster map that contains the transfer
     /// @return the reason for the failure; empty on success
-    static String send(DispatchContext dispatch, ManagedChannel target, ClusterMap map, SlotTransfer transfer)
+    static String send(InternalClients internalClients, ManagedChannel target, ClusterMap map, SlotTransfer transfer)
             throws InterruptedException {
         byte[] command;
         try {
-            command = command(dispatch);
+            command = command(internalClients);
         } catch (TooManyClientsException e) {
             return ErrorText.of(e);
         }
@@ -69,9 +68,10 @@ final class FunctionCopy {
 
     /// Builds a FUNCTION RESTORE command from the reply to FUNCTION DUMP. It uses REPLACE, because an earlier attempt
     /// may have sent the same libraries.
-    private static byte[] command(DispatchContext dispatch) throws TooManyClientsException, InterruptedException {
+    private static byte[] command(InternalClients internalClients)
+            throws TooManyClientsException, InterruptedException {
         var command = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
-        try (var client = new InternalClient(dispatch)) {
+        try (var client = internalClients.open()) {
             client.text().array(2);
             client.text().bulk("FUNCTION");
             client.text().bulk("DUMP");

@@ -3,8 +3,9 @@ package io.redpoll.node.migration;
 import com.google.common.collect.Lists;
 import io.netty.buffer.ByteBuf;
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
+import io.redpoll.node.dispatch.InternalClients;
+import io.redpoll.node.dispatch.KeysInTransit;
 import io.redpoll.node.dispatch.TooManyClientsException;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.bytes.HashSlot;
@@ -177,7 +178,9 @@ public final class KeyMigrator implements AutoCloseable {
         }
     }
 
-    private final DispatchContext dispatch;
+    private final ServingState state;
+    private final KeysInTransit keysInTransit;
+    private final InternalClients internalClients;
     private final KeysInDoubt doubts;
     private final TlsContext tls;
     private final ScheduledExecutorService timer;
@@ -186,9 +189,17 @@ public final class KeyMigrator implements AutoCloseable {
             Math.min(IDLE_CONNECTIONS_MAX * MigrationTarget.HEAP_BYTES, HeapBudget.MIGRATIONS.bytesMax() / 4));
 
     /// @param tls for connections to other servers
-    public KeyMigrator(DispatchContext dispatch, PeerChannels peers, TlsContext tls, ScheduledExecutorService timer) {
-        this.dispatch = dispatch;
-        this.doubts = new KeysInDoubt(dispatch, peers);
+    public KeyMigrator(
+            ServingState state,
+            KeysInTransit keysInTransit,
+            InternalClients internalClients,
+            PeerChannels peers,
+            TlsContext tls,
+            ScheduledExecutorService timer) {
+        this.state = state;
+        this.keysInTransit = keysInTransit;
+        this.internalClients = internalClients;
+        this.doubts = new KeysInDoubt(state, keysInTransit, peers);
         this.tls = tls;
         this.timer = timer;
     }
@@ -196,7 +207,7 @@ public final class KeyMigrator implements AutoCloseable {
     Outcome run(MigrateOptions wanted) {
         InternalClient client;
         try {
-            client = new InternalClient(dispatch);
+            client = internalClients.open();
         } catch (TooManyClientsException e) {
             return new Outcome("ERR " + ErrorText.of(e), false, 0);
         }
@@ -211,7 +222,7 @@ public final class KeyMigrator implements AutoCloseable {
     }
 
     private Outcome run(MigrateOptions wanted, InternalClient client) throws Refused, InterruptedException {
-        var progress = new Progress(wanted.keys(), dispatch.state());
+        var progress = new Progress(wanted.keys(), state);
         var kept = idle.remove(wanted.target());
         if (kept != null) {
             idleHeap.release(MigrationTarget.HEAP_BYTES);
@@ -371,7 +382,7 @@ public final class KeyMigrator implements AutoCloseable {
         ask(client, wanted.database(), UNWATCH);
         long bytes = 0;
         for (var item : items) {
-            dispatch.keysInTransit().freeze(wanted.database(), item.key);
+            keysInTransit.freeze(wanted.database(), item.key);
             bytes = look(client, wanted, item, bytes);
         }
     }
@@ -389,7 +400,7 @@ public final class KeyMigrator implements AutoCloseable {
     }
 
     private boolean begin(MigrateOptions wanted, Item item) {
-        item.isInTransit = dispatch.keysInTransit().add(wanted.database(), item.key);
+        item.isInTransit = keysInTransit.add(wanted.database(), item.key);
         return item.isInTransit;
     }
 
@@ -398,7 +409,7 @@ public final class KeyMigrator implements AutoCloseable {
     private void endAttempt(MigrateOptions wanted, Item item) {
         item.release();
         if (item.isInTransit) {
-            dispatch.keysInTransit().thaw(wanted.database(), item.key);
+            keysInTransit.thaw(wanted.database(), item.key);
         }
         if (!item.accepted && !item.isUnconfirmed) {
             endTransit(wanted, item);
@@ -408,7 +419,7 @@ public final class KeyMigrator implements AutoCloseable {
     private void endTransit(MigrateOptions wanted, Item item) {
         if (item.isInTransit) {
             item.isInTransit = false;
-            dispatch.keysInTransit().remove(wanted.database(), item.key);
+            keysInTransit.remove(wanted.database(), item.key);
         }
     }
 
@@ -506,7 +517,7 @@ public final class KeyMigrator implements AutoCloseable {
             copies.forEach(Item::leaveCopy);
             return null;
         }
-        boolean isCluster = dispatch.state().is(ServingState.CLUSTER);
+        boolean isCluster = state.is(ServingState.CLUSTER);
         for (var item : copies) {
             if (isCluster) {
                 target.send(List.of(ASKING));
@@ -529,14 +540,13 @@ public final class KeyMigrator implements AutoCloseable {
     /// Whether another master or a migration of the whole slot may have moved the same keys since this migration
     /// began. The other server may then have the only copies.
     private boolean mayBeReplaced(Progress progress) {
-        var state = dispatch.state();
         return state.masterPeriod() != progress.masterPeriod
                 || (progress.wasOwnSlot && !state.slots().isServed(progress.slot))
                 || state.is(ServingState.REPLICA | ServingState.CUT_OFF | ServingState.NO_QUORUM);
     }
 
     private void restore(MigrateOptions wanted, Item item, ByteBuf payload, MigrationTarget target) throws IOException {
-        boolean isCluster = dispatch.state().is(ServingState.CLUSTER);
+        boolean isCluster = state.is(ServingState.CLUSTER);
         var before = List.of(
                 isCluster ? RESTORE_ASKING : RESTORE,
                 item.key,

@@ -1,8 +1,9 @@
 package io.redpoll.node.migration;
 
 import com.google.protobuf.ByteString;
+import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotState;
-import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.dispatch.KeysInTransit;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.process.HeapAccount;
 import io.redpoll.platform.process.HeapBudget;
@@ -38,13 +39,15 @@ final class KeysInDoubt implements AutoCloseable {
     /// The approximate heap overhead of a key, in addition to the copies of its name.
     private static final int KEY_BYTES = 160;
 
-    private final DispatchContext dispatch;
+    private final ServingState state;
+    private final KeysInTransit keysInTransit;
     private final PeerChannels peers;
     private final HeapAccount heap = HeapBudget.MIGRATIONS.open();
     private volatile boolean isClosed;
 
-    KeysInDoubt(DispatchContext dispatch, PeerChannels peers) {
-        this.dispatch = dispatch;
+    KeysInDoubt(ServingState state, KeysInTransit keysInTransit, PeerChannels peers) {
+        this.state = state;
+        this.keysInTransit = keysInTransit;
         this.peers = peers;
     }
 
@@ -54,7 +57,7 @@ final class KeysInDoubt implements AutoCloseable {
     boolean add(byte[] key) {
         boolean isLeaving = leaving(HashSlot.of(key)) != null;
         if (isLeaving) {
-            dispatch.keysInTransit().doubt(SlotReceiver.DATABASE, key);
+            keysInTransit.doubt(SlotReceiver.DATABASE, key);
         }
         return isLeaving;
     }
@@ -77,7 +80,7 @@ final class KeysInDoubt implements AutoCloseable {
                 Thread.currentThread().interrupt();
             } finally {
                 heap.release(bytes);
-                keys.forEach(key -> dispatch.keysInTransit().remove(SlotReceiver.DATABASE, key));
+                keys.forEach(key -> keysInTransit.remove(SlotReceiver.DATABASE, key));
             }
         });
     }
@@ -110,7 +113,7 @@ final class KeysInDoubt implements AutoCloseable {
 
     /// Returns why the copies may still exist; empty if they are deleted.
     private String delete(NodeEntry target, SlotMove move, List<byte[]> keys) throws InterruptedException {
-        var slots = dispatch.state().slots();
+        var slots = state.slots();
         var source = slots.shard(move.getSource());
         if (source == null || !slots.isMaster()) {
             return "this node is no longer the master";
@@ -149,13 +152,13 @@ final class KeysInDoubt implements AutoCloseable {
 
     /// The master that gets the slot; null if this node does not take part in the move any more.
     private @Nullable NodeEntry target(SlotMove move) {
-        var slots = dispatch.state().slots();
+        var slots = state.slots();
         var shard = slots.shard(move.getTarget());
         return shard == null || isClosed || !move.equals(leaving(move.getSlot())) ? null : slots.master(shard);
     }
 
     private @Nullable SlotMove leaving(int slot) {
-        var slots = dispatch.state().slots();
+        var slots = state.slots();
         return slots.isMaster() && slots.stateOf(slot) == SlotState.MIGRATING ? slots.move(slot) : null;
     }
 

@@ -1,9 +1,11 @@
 package io.redpoll.node.migration;
 
 import io.grpc.stub.StreamObserver;
+import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.RebalanceConfig;
-import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.metrics.Counters;
+import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.MigrationProgress;
@@ -19,13 +21,21 @@ import java.util.function.Supplier;
 
 /// Tells the sentinels the load of this node's slots, and moves some slots if they ask for it.
 public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBase {
-    private final DispatchContext dispatch;
+    private final ServingState state;
+    private final Keyspace keyspace;
+    private final Counters counters;
     private final SlotMigrations migrations;
     private final Supplier<RebalanceConfig.Mode> mode;
 
     public SlotBalanceService(
-            DispatchContext dispatch, SlotMigrations migrations, Supplier<RebalanceConfig.Mode> mode) {
-        this.dispatch = dispatch;
+            ServingState state,
+            Keyspace keyspace,
+            Counters counters,
+            SlotMigrations migrations,
+            Supplier<RebalanceConfig.Mode> mode) {
+        this.state = state;
+        this.keyspace = keyspace;
+        this.counters = counters;
         this.migrations = migrations;
         this.mode = mode;
     }
@@ -51,16 +61,15 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
 
     /// Runs for one call at a time, because a reply takes much heap, and may wait for the lock of a slot.
     private synchronized void addLoads(SlotLoadsReply.Builder reply) {
-        var slots = dispatch.state().slots();
-        try (var sizes = new SlotSizes(dispatch.keyspace())) {
+        var slots = state.slots();
+        try (var sizes = new SlotSizes(keyspace)) {
             for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-                long keys = dispatch.keyspace().size(SlotReceiver.DATABASE, slot);
+                long keys = keyspace.size(SlotReceiver.DATABASE, slot);
                 reply.addKeys(keys); // also for slots of other shards, because OrphanedKeys needs them
                 reply.addBytes(slots.isOwnShard(slot) ? sizes.bytes(slot) : 0);
             }
         }
-        dispatch.keyspace().evictionLimit().roomBytes().ifPresent(reply::setRoomBytes);
-        var counters = dispatch.counters();
+        keyspace.evictionLimit().roomBytes().ifPresent(reply::setRoomBytes);
         if (counters.countsSlots()) {
             var cost = counters.ofSlots();
             reply.setMeasuredUs(counters.slotsCountedUs());

@@ -1,7 +1,7 @@
 package io.redpoll.node.migration;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.dispatch.Pauses;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.SlotRange;
@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 final class SlotFreeze {
     private static final Logger LOG = Logger.getLogger(SlotFreeze.class.getName());
 
-    private final DispatchContext dispatch;
+    private final ServingState state;
+    private final Pauses pauses;
     private final LongSupplier timeoutMs;
     private final MonotonicClock clock;
 
@@ -29,8 +30,9 @@ final class SlotFreeze {
     /// The migration that waits for the sentinels' answer to the change of owner.
     private @Nullable SlotMigration committing;
 
-    SlotFreeze(DispatchContext dispatch, LongSupplier timeoutMs, MonotonicClock clock) {
-        this.dispatch = dispatch;
+    SlotFreeze(ServingState state, Pauses pauses, LongSupplier timeoutMs, MonotonicClock clock) {
+        this.state = state;
+        this.pauses = pauses;
         this.timeoutMs = timeoutMs;
         this.clock = clock;
     }
@@ -39,8 +41,8 @@ final class SlotFreeze {
     synchronized void begin(List<SlotRange> slots) {
         frozen = slots;
         beganNs = clock.nowNs();
-        dispatch.pauses().begin(ServingState.SLOTS_FROZEN);
-        dispatch.state().freeze(slots);
+        pauses.begin(ServingState.SLOTS_FROZEN);
+        state.freeze(slots);
     }
 
     synchronized boolean isOverdue() {
@@ -61,8 +63,8 @@ final class SlotFreeze {
         committing.inDoubt(
                 "Slots " + slots + " may already belong to the target, but the sentinels have not confirmed that");
         committing = null;
-        dispatch.state().restrict(ServingState.SLOTS_IN_DOUBT);
-        dispatch.pauses().end(ServingState.SLOTS_FROZEN);
+        state.restrict(ServingState.SLOTS_IN_DOUBT);
+        pauses.end(ServingState.SLOTS_FROZEN);
         LOG.log(
                 Level.WARNING,
                 "The sentinels have not confirmed who owns slots {0}: commands on them fail until a majority answers",
@@ -76,13 +78,13 @@ final class SlotFreeze {
         if (frozen.isEmpty()) {
             return 0;
         }
-        if (dispatch.state().is(ServingState.SLOTS_IN_DOUBT)) {
+        if (state.is(ServingState.SLOTS_IN_DOUBT)) {
             LOG.log(Level.INFO, "The owner of slots {0} is known again", SlotRanges.text(frozen));
         }
         frozen = List.of();
         committing = null;
-        dispatch.state().freeze(frozen);
-        dispatch.pauses().end(ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT);
+        state.freeze(frozen);
+        pauses.end(ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT);
         return clock.nowNs() - beganNs;
     }
 }

@@ -7,9 +7,14 @@ import io.grpc.StatusRuntimeException;
 import io.redpoll.node.cluster.ControlLink;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
-import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.command.CommandTable;
+import io.redpoll.node.dispatch.InternalClients;
+import io.redpoll.node.dispatch.LongCommands;
+import io.redpoll.node.dispatch.Pauses;
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.journal.Journal;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.cluster.SlotRanges;
@@ -37,6 +42,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -89,7 +95,12 @@ public final class SlotMigrations implements AutoCloseable {
     private static final int NAME_BYTES = 20;
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    private final DispatchContext dispatch;
+    private final ServingState state;
+    private final Keyspace keyspace;
+    private final Journal journal;
+    private final Supplier<CommandTable> commands;
+    private final LongCommands longCommands;
+    private final InternalClients internalClients;
     private final ControlLink control;
     private final PeerChannels peers;
     private final Clock clock;
@@ -109,12 +120,27 @@ public final class SlotMigrations implements AutoCloseable {
 
     /// @param pauseMsMax `cluster-slot-migration-write-pause-timeout`
     public SlotMigrations(
-            DispatchContext dispatch, ControlLink control, PeerChannels peers, Clock clock, LongSupplier pauseMsMax) {
-        this.dispatch = dispatch;
+            ServingState state,
+            Keyspace keyspace,
+            Journal journal,
+            Supplier<CommandTable> commands,
+            Pauses pauses,
+            LongCommands longCommands,
+            InternalClients internalClients,
+            ControlLink control,
+            PeerChannels peers,
+            Clock clock,
+            LongSupplier pauseMsMax) {
+        this.state = state;
+        this.keyspace = keyspace;
+        this.journal = journal;
+        this.commands = commands;
+        this.longCommands = longCommands;
+        this.internalClients = internalClients;
         this.control = control;
         this.peers = peers;
         this.clock = clock;
-        this.freeze = new SlotFreeze(dispatch, pauseMsMax, MonotonicClock.SYSTEM);
+        this.freeze = new SlotFreeze(state, pauses, pauseMsMax, MonotonicClock.SYSTEM);
     }
 
     /// Creates a migration, after checking that it can begin now.
@@ -130,7 +156,7 @@ public final class SlotMigrations implements AutoCloseable {
         if (name.length() > 2 * NAME_BYTES) {
             throw CommandException.error("The name of the migration is too long");
         }
-        var slots = dispatch.state().slots();
+        var slots = state.slots();
         requireOwned(slots, wanted);
         requireTarget(slots, target);
         return new SlotMigration(name, wanted, slots.self(), target, rateMax, clock.nowMs());
@@ -231,8 +257,8 @@ public final class SlotMigrations implements AutoCloseable {
     /// restarted. Also limits the wait for a change of owner. Called periodically.
     public void tick() {
         freeze.tick();
-        var slots = dispatch.state().slots();
-        if (slots.isMaster() && !dispatch.state().is(ServingState.REPLICA) && transferFrom(slots) != null) {
+        var slots = state.slots();
+        if (slots.isMaster() && !state.is(ServingState.REPLICA) && transferFrom(slots) != null) {
             startMover();
         }
     }
@@ -274,7 +300,7 @@ public final class SlotMigrations implements AutoCloseable {
     private void move(SlotMigration migration) throws InterruptedException {
         migration.enter(SlotMigration.State.MOVING, "", clock.nowMs());
         longestHoldNs = 0;
-        var target = dispatch.state().slots().node(migration.target);
+        var target = state.slots().node(migration.target);
         if (target == null) {
             migration.enter(SlotMigration.State.FAILED, "Unknown node " + migration.target, clock.nowMs());
             return;
@@ -288,7 +314,7 @@ public final class SlotMigrations implements AutoCloseable {
                 .build();
         try {
             while (true) {
-                var slots = dispatch.state().slots();
+                var slots = state.slots();
                 var left = left(migration, slots);
                 if (left.isEmpty()) {
                     break;
@@ -353,13 +379,13 @@ public final class SlotMigrations implements AutoCloseable {
         }
         var some = some(
                 left, slots, target.hasRoomBytes() ? Math.max(STEP_BYTES_MIN, target.getRoomBytes()) : Long.MAX_VALUE);
-        var refusal = OrphanedKeys.refusal(some, dispatch.state().slots(), migration.target, target.getKeysList());
+        var refusal = OrphanedKeys.refusal(some, state.slots(), migration.target, target.getKeysList());
         if (!refusal.isEmpty()) {
             fail(migration, refusal);
             return refusal;
         }
         long keys = some.stream()
-                .mapToLong(slot -> dispatch.keyspace().size(SlotReceiver.DATABASE, slot))
+                .mapToLong(slot -> keyspace.size(SlotReceiver.DATABASE, slot))
                 .sum();
         var reason = transfer(some, migration, limit, channel);
         if (reason == null) {
@@ -386,12 +412,12 @@ public final class SlotMigrations implements AutoCloseable {
         var some = new BitSet();
         long count = 0;
         long bytes = 0;
-        try (var sizes = new SlotSizes(dispatch.keyspace())) {
+        try (var sizes = new SlotSizes(keyspace)) {
             for (int slot = left.nextSetBit(0); slot >= 0; slot = left.nextSetBit(slot + 1)) {
                 if (!slots.isOwnShard(slot)) {
                     continue; // another command has moved it
                 }
-                count += dispatch.keyspace().size(SlotReceiver.DATABASE, slot);
+                count += keyspace.size(SlotReceiver.DATABASE, slot);
                 bytes += bytesMax == Long.MAX_VALUE ? 0 : sizes.bytes(slot);
                 if ((count > KEYS_AT_ONCE || bytes > bytesMax) && !some.isEmpty()) {
                     break;
@@ -425,7 +451,7 @@ public final class SlotMigrations implements AutoCloseable {
         if (!begun.getAccepted()) {
             return begun.getReason();
         }
-        var slots = new SlotMap(begun.getMap(), dispatch.state().slots().self());
+        var slots = new SlotMap(begun.getMap(), state.slots().self());
         var transfer = transferFrom(slots);
         var own = slots.shardOfNode(slots.self());
         if (transfer == null || own == null) {
@@ -433,14 +459,17 @@ public final class SlotMigrations implements AutoCloseable {
         }
         var receiver = slots.shardOfNode(migration.target);
         if (receiver != null && receiver.getSlotsCount() == 0) {
-            var refusal = FunctionCopy.send(dispatch, channel, begun.getMap(), transfer);
+            var refusal = FunctionCopy.send(internalClients, channel, begun.getMap(), transfer);
             if (!refusal.isEmpty()) {
                 return "the target rejected the functions of this node: " + refusal;
             }
         }
 
         try (var sender = new SlotSender(
-                dispatch,
+                keyspace,
+                journal,
+                commands.get(),
+                longCommands,
                 channel,
                 begun.getMap(),
                 transfer,
@@ -499,7 +528,7 @@ public final class SlotMigrations implements AutoCloseable {
     /// Whether the source or the target is not a master any more. The transfer cannot be committed then, so clients
     /// must not wait for the answer of a target that hangs.
     private boolean hasFailedOver(SlotMigration migration) {
-        var slots = dispatch.state().slots();
+        var slots = state.slots();
         var receiver = slots.shardOfNode(migration.target);
         return !slots.isMaster() || receiver == null || !receiver.getMaster().equals(migration.target);
     }
@@ -523,7 +552,7 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     private boolean passLocks(BitSet slots, BooleanSupplier isCancelled) {
-        return slots.stream().allMatch(slot -> dispatch.keyspace().locks().pass(slot, isCancelled));
+        return slots.stream().allMatch(slot -> keyspace.locks().pass(slot, isCancelled));
     }
 
     /// Asks the sentinels to commit the transfer. Returns only when it is certain which shard owns the slots,
@@ -546,11 +575,11 @@ public final class SlotMigrations implements AutoCloseable {
             return null;
         }
         var reason = reply.getReason();
-        while (!isClosed() && dispatch.state().slots().isMaster() && !giveUp(transfer)) {
+        while (!isClosed() && state.slots().isMaster() && !giveUp(transfer)) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
         }
         int first = transfer.getSlots(0).getFirst();
-        return dispatch.state().slots().isOwnShard(first) ? reason : null;
+        return state.slots().isOwnShard(first) ? reason : null;
     }
 
     /// Asks the sentinels to cancel the transfer.
@@ -562,7 +591,7 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     private void giveUpLeftOver() {
-        var left = transferFrom(dispatch.state().slots());
+        var left = transferFrom(state.slots());
         if (left != null) {
             giveUp(left);
         }
@@ -570,7 +599,7 @@ public final class SlotMigrations implements AutoCloseable {
 
     private ProposalReply propose(TransferSlots.Builder change) {
         return control.proposeAndWait(Proposal.newBuilder()
-                .setTransfer(change.setSourceId(dispatch.state().slots().self()))
+                .setTransfer(change.setSourceId(state.slots().self()))
                 .build());
     }
 

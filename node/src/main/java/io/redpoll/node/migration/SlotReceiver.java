@@ -7,9 +7,11 @@ import io.netty.buffer.Unpooled;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.cluster.SlotState;
-import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
+import io.redpoll.node.dispatch.InternalClients;
 import io.redpoll.node.dispatch.TooManyClientsException;
+import io.redpoll.node.journal.Journal;
+import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.process.HeapAccount;
 import io.redpoll.platform.process.HeapBudget;
@@ -35,6 +37,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Receives the keys of slots that another shard moves to this one.
@@ -73,7 +76,11 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     private final Semaphore safetyWaits = new Semaphore(SAFETY_WAITS_MAX);
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final HeapAccount parsedCommands = HeapBudget.COMMANDS.open();
-    private final DispatchContext dispatch;
+    private final ServingState state;
+    private final Keyspace keyspace;
+    private final Journal journal;
+    private final InternalClients internalClients;
+    private final LongSupplier flushCount;
     private final StaleKeyCleaner copies;
     private final Consumer<ClusterMap> maps;
     private final LongPredicate isSafe;
@@ -81,11 +88,23 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// The calls that are processing a message at the moment, each with a future that completes afterwards.
     private final Map<Receiving, CompletableFuture<@Nullable Void>> busy = new ConcurrentHashMap<>();
 
+    /// @param flushCount how many commands have emptied a database or swapped it with another
     /// @param maps applies a cluster map from the source; returns when it is in use
     /// @param isSafe whether the journal up to a position would survive the loss of this node
     public SlotReceiver(
-            DispatchContext dispatch, StaleKeyCleaner copies, Consumer<ClusterMap> maps, LongPredicate isSafe) {
-        this.dispatch = dispatch;
+            ServingState state,
+            Keyspace keyspace,
+            Journal journal,
+            InternalClients internalClients,
+            LongSupplier flushCount,
+            StaleKeyCleaner copies,
+            Consumer<ClusterMap> maps,
+            LongPredicate isSafe) {
+        this.state = state;
+        this.keyspace = keyspace;
+        this.journal = journal;
+        this.internalClients = internalClients;
+        this.flushCount = flushCount;
         this.copies = copies;
         this.maps = maps;
         this.isSafe = isSafe;
@@ -115,7 +134,6 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     ///
     /// @return null on success, otherwise the reason for the failure
     private @Nullable String deleteKeys(DeleteCopiesRequest request) {
-        var state = dispatch.state();
         long masterPeriod = state.masterPeriod();
         var slots = state.slots();
         var move = slots.move(request.getSlot());
@@ -128,7 +146,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         if (source != null && source.getEpoch() > request.getSourceEpoch()) {
             return "the source has a newer master";
         }
-        try (var client = new InternalClient(dispatch)) {
+        try (var client = internalClients.open()) {
             client.text().array(1 + request.getKeysCount());
             client.text().bulk("UNLINK");
             request.getKeysList().forEach(key -> client.text().bulk(key.toByteArray()));
@@ -139,7 +157,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         } catch (TooManyClientsException e) {
             return ErrorText.of(e);
         }
-        if (!isSafeSoon(dispatch.journal().end())) {
+        if (!isSafeSoon(journal.end())) {
             return NOT_SAFE;
         }
         return masterPeriod != 0 && masterPeriod == state.masterPeriod()
@@ -152,13 +170,12 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     ///
     /// @return null on success, otherwise the reason for the failure
     public @Nullable String deleteCopies(int slot) {
-        var state = dispatch.state();
         long masterPeriod = state.masterPeriod();
         var wanted = new BitSet();
         wanted.set(slot);
         awaitEarlierTransfers(wanted, state.slots().version());
         try {
-            if (dispatch.keyspace().size(DATABASE, slot) > 0) {
+            if (keyspace.size(DATABASE, slot) > 0) {
                 copies.delete(slot);
             }
         } catch (TooManyClientsException e) {
@@ -167,11 +184,10 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             Thread.currentThread().interrupt();
             return "the node is shutting down";
         }
-        if (!isSafeSoon(dispatch.journal().end())) {
+        if (!isSafeSoon(journal.end())) {
             return NOT_SAFE;
         }
-        boolean isAnyLeft = state.slots().stateOf(slot) == SlotState.MOVED_AWAY
-                && dispatch.keyspace().size(DATABASE, slot) > 0;
+        boolean isAnyLeft = state.slots().stateOf(slot) == SlotState.MOVED_AWAY && keyspace.size(DATABASE, slot) > 0;
         return masterPeriod == 0 || masterPeriod != state.masterPeriod() || isAnyLeft
                 ? "the target cannot delete its old copies of keys in hash slot " + slot + " now, try again"
                 : null;
@@ -241,18 +257,18 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                 hasMap = true;
                 maps.accept(data.getMap());
                 try {
-                    client = new InternalClient(dispatch).withoutExpiry();
+                    client = internalClients.open().withoutExpiry();
                 } catch (TooManyClientsException e) {
                     refuseIf(ErrorText.of(e));
                     return;
                 }
                 began = data.getBegan();
-                masterPeriod = dispatch.state().masterPeriod();
+                masterPeriod = state.masterPeriod();
                 refuseIf(begin(client));
-                flushes = dispatch.flushes();
+                flushes = flushCount.getAsLong();
             }
             if (client != null) {
-                refuseIf(loss(dispatch.state().slots()));
+                refuseIf(loss(state.slots()));
             }
             if (client != null
                     && !data.getCommands().isEmpty()
@@ -290,10 +306,10 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             if (transfer(slots, began) == null) {
                 return OVER; // the source was suspended, or a shard has another master
             }
-            if (dispatch.state().masterPeriod() != masterPeriod) {
+            if (state.masterPeriod() != masterPeriod) {
                 return "this node is not the master of the target shard any more";
             }
-            return dispatch.flushes() == flushes ? "" : "the database of the target was emptied meanwhile";
+            return flushCount.getAsLong() == flushes ? "" : "the database of the target was emptied meanwhile";
         }
 
         private void confirm(InternalClient writer) {
@@ -301,21 +317,21 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                 refuseIf(NOT_SAFE);
                 return;
             }
-            var slots = dispatch.state().slots();
+            var slots = state.slots();
             var loss = loss(slots);
             if (!loss.isEmpty()) {
                 refuseIf(loss);
                 return;
             }
             var own = slots.shardOfNode(slots.self());
-            dispatch.state().noteConfirmedTransfer();
+            state.noteConfirmedTransfer();
             reply.onNext(SlotsReceived.newBuilder()
                     .setEpoch(own == null ? 0 : own.getEpoch())
                     .build());
         }
 
         private String begin(InternalClient writer) {
-            var transfer = transfer(dispatch.state().slots(), began);
+            var transfer = transfer(state.slots(), began);
             if (transfer == null) {
                 return "this node is not the master of the target shard";
             }
@@ -323,7 +339,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             arriving = slots;
             awaitEarlierTransfers(slots, began);
             // From now on, a later transfer waits for this one. But such a transfer may have begun already.
-            var refusal = transfer(dispatch.state().slots(), began) == null ? OVER : "";
+            var refusal = transfer(state.slots(), began) == null ? OVER : "";
             for (int slot = slots.nextSetBit(0); slot >= 0 && refusal.isEmpty(); slot = slots.nextSetBit(slot + 1)) {
                 refusal = empty(writer, slot);
             }
@@ -412,7 +428,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// The transfer to this node's shard; null if there is none, or if this node is not the shard's master.
     private @Nullable SlotTransfer transfer(SlotMap slots, long began) {
         var own = slots.shardOfNode(slots.self());
-        if (own == null || !slots.isMaster() || dispatch.state().is(ServingState.REPLICA)) {
+        if (own == null || !slots.isMaster() || state.is(ServingState.REPLICA)) {
             return null;
         }
         return slots.map().getTransfersList().stream()

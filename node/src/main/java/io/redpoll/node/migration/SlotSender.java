@@ -6,9 +6,11 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.StreamObserver;
 import io.netty.buffer.ByteBuf;
-import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.dispatch.LongCommands;
+import io.redpoll.node.journal.Journal;
 import io.redpoll.node.store.Access;
+import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.bytes.NativeBytes;
 import io.redpoll.platform.process.MemoryCeiling;
@@ -45,7 +47,9 @@ final class SlotSender implements AutoCloseable {
     /// How often to check for cancellation while waiting for the target.
     private static final long CANCEL_CHECK_MS = 10;
 
-    private final DispatchContext dispatch;
+    private final Keyspace keyspace;
+    private final Journal journal;
+    private final LongCommands longCommands;
     private final Access access;
     private final RateLimit limit;
     private final RateLimit unlimited = new RateLimit(RateLimit.NONE, MonotonicClock.SYSTEM);
@@ -65,21 +69,26 @@ final class SlotSender implements AutoCloseable {
     ///     possible, because the transfer might never catch up otherwise
     /// @param isCancelled whether the transfer must end. This also ends a wait for a target that does not answer
     SlotSender(
-            DispatchContext dispatch,
+            Keyspace keyspace,
+            Journal journal,
+            CommandTable table,
+            LongCommands longCommands,
             ManagedChannel target,
             ClusterMap map,
             SlotTransfer transfer,
             RateLimit limit,
             BooleanSupplier isCancelled)
             throws IOException {
-        changes = new SlotChanges(dispatch.journal(), dispatch.table(), SlotRanges.of(transfer.getSlotsList()));
-        this.dispatch = dispatch;
+        changes = new SlotChanges(journal, table, SlotRanges.of(transfer.getSlotsList()));
+        this.keyspace = keyspace;
+        this.journal = journal;
+        this.longCommands = longCommands;
         this.limit = limit;
         this.isCancelled = isCancelled;
         up = SlotReceiverGrpc.newStub(target).receive(call);
         up.onNext(
                 SlotData.newBuilder().setMap(map).setBegan(transfer.getBegan()).build());
-        access = dispatch.keyspace().access();
+        access = keyspace.access();
     }
 
     /// Copies the keys of a slot, and sends the changes of those that are copied already.
@@ -123,7 +132,7 @@ final class SlotSender implements AutoCloseable {
     }
 
     private void sendJournal() throws IOException, InterruptedException {
-        long end = dispatch.journal().end();
+        long end = journal.end();
         while (changes.read(end, pieces)) {
             passIfFull(unlimited);
         }
@@ -182,7 +191,7 @@ final class SlotSender implements AutoCloseable {
             var stay = hold(slot);
             try {
                 // A part contains the effects of all earlier commands, so it must follow them.
-                long end = dispatch.journal().end();
+                long end = journal.end();
                 while (changes.read(end, pieces)) {
                     requireNotCancelled();
                 }
@@ -198,14 +207,14 @@ final class SlotSender implements AutoCloseable {
     /// Locks a slot and registers the work as a slow command, because a value may be large. Event loops that need the
     /// slot serve other clients meanwhile.
     private LongCommands.Running hold(int slot) {
-        var stay = dispatch.longCommands().begin(false);
-        dispatch.keyspace().locks().forLongCommands().lock(slot);
+        var stay = longCommands.begin(false);
+        keyspace.locks().forLongCommands().lock(slot);
         access.begin(SlotReceiver.DATABASE, Access.BEFORE_ALL);
         return stay;
     }
 
     private void release(int slot, LongCommands.Running stay) {
-        dispatch.keyspace().locks().unlock(slot);
+        keyspace.locks().unlock(slot);
         stay.end();
     }
 

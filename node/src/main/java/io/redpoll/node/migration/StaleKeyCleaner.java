@@ -2,9 +2,10 @@ package io.redpoll.node.migration;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotState;
-import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
+import io.redpoll.node.dispatch.InternalClients;
 import io.redpoll.node.dispatch.TooManyClientsException;
+import io.redpoll.node.store.Keyspace;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -26,24 +27,28 @@ public final class StaleKeyCleaner {
             | ServingState.BETWEEN_MASTERS
             | ServingState.DISK_FULL;
 
-    private final DispatchContext dispatch;
+    private final ServingState state;
+    private final Keyspace keyspace;
+    private final InternalClients internalClients;
     private final AtomicBoolean running = new AtomicBoolean();
 
-    public StaleKeyCleaner(DispatchContext dispatch) {
-        this.dispatch = dispatch;
+    public StaleKeyCleaner(ServingState state, Keyspace keyspace, InternalClients internalClients) {
+        this.state = state;
+        this.keyspace = keyspace;
+        this.internalClients = internalClients;
     }
 
     /// Checks whether there are such copies, and deletes them on another thread. Called periodically.
     public void tick() {
-        if (!dispatch.state().is(STOPS) && slots().findAny().isPresent() && running.compareAndSet(false, true)) {
+        if (!state.is(STOPS) && slots().findAny().isPresent() && running.compareAndSet(false, true)) {
             Thread.ofPlatform().name("old copies").daemon().start(this::deleteAll);
         }
     }
 
     /// The slots with old copies.
     private IntStream slots() {
-        var slots = dispatch.state().slots();
-        return slots.movedAway().filter(slot -> dispatch.keyspace().size(DATABASE, slot) > 0);
+        var slots = state.slots();
+        return slots.movedAway().filter(slot -> keyspace.size(DATABASE, slot) > 0);
     }
 
     private void deleteAll() {
@@ -68,7 +73,7 @@ public final class StaleKeyCleaner {
     /// @return how many there were
     long delete(int... slots) throws TooManyClientsException, InterruptedException {
         long count = 0;
-        try (var client = new InternalClient(dispatch).onlyForStaleKeys()) {
+        try (var client = internalClients.open().onlyForStaleKeys()) {
             for (int slot : slots) {
                 for (int some = deleteSome(client, slot); some > 0; some = deleteSome(client, slot)) {
                     count += some;
@@ -80,8 +85,7 @@ public final class StaleKeyCleaner {
 
     /// Returns the number of deleted keys; 0 if the slot is empty or moving back, or if writes are stopped.
     private int deleteSome(InternalClient client, int slot) throws InterruptedException {
-        if (dispatch.state().slots().stateOf(slot) != SlotState.MOVED_AWAY
-                || dispatch.state().is(STOPS)) {
+        if (state.slots().stateOf(slot) != SlotState.MOVED_AWAY || state.is(STOPS)) {
             return 0;
         }
         int count = client.writeUnlink(DATABASE, slot);

@@ -5,7 +5,6 @@ import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.SnapshotConfig;
-import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.journal.AofLoadResult;
 import io.redpoll.node.journal.AofLoader;
@@ -17,10 +16,12 @@ import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.journal.JournalException;
 import io.redpoll.node.journal.OutdatedMark;
+import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.rdb.LoadProgress;
 import io.redpoll.node.rdb.RdbHeader;
 import io.redpoll.node.rdb.RdbLoad;
 import io.redpoll.node.rdb.SavedPosition;
+import io.redpoll.node.replay.Appliers;
 import io.redpoll.node.replay.ReceivedLibraries;
 import io.redpoll.node.replay.Replay;
 import io.redpoll.node.replay.StoredLibraries;
@@ -61,7 +62,10 @@ public final class Recovery implements AutoCloseable {
     private final Supplier<String> shardId;
     private final Supplier<SnapshotConfig> snapshots;
     private final Disk disk;
-    private final DispatchContext dispatch;
+    private final ServingState state;
+    private final Keyspace keyspace;
+    private final Clock clock;
+    private final Appliers appliers;
     private final Journal journal;
     private final MissingWrites missing = new MissingWrites();
     private StoredLibraries libraries = StoredLibraries.NONE;
@@ -92,17 +96,23 @@ public final class Recovery implements AutoCloseable {
             JournalConfig config,
             Supplier<SnapshotConfig> snapshots,
             Disk disk,
-            DispatchContext dispatch,
+            ServingState state,
+            Keyspace keyspace,
+            Journal journal,
+            Clock clock,
+            Appliers appliers,
             Supplier<Keyspace> keyspaces,
             Consumer<IOException> fatal) {
         this.shardId = shardId;
         this.config = config;
         this.snapshots = snapshots;
         this.disk = disk;
-        this.dispatch = dispatch;
-        this.journal = dispatch.journal();
-        this.positions =
-                new RdbPositions(journal, () -> dispatch.state().slots().self() + "/" + shardId.get());
+        this.state = state;
+        this.keyspace = keyspace;
+        this.clock = clock;
+        this.appliers = appliers;
+        this.journal = journal;
+        this.positions = new RdbPositions(journal, () -> state.slots().self() + "/" + shardId.get());
         this.keyspaces = keyspaces;
         this.fatal = fatal;
     }
@@ -115,7 +125,7 @@ public final class Recovery implements AutoCloseable {
     public @Nullable AofLoadResult start(Replay.Compaction compaction) throws IOException {
         this.compaction = compaction;
         var loaded = loadAtStart();
-        dispatch.keyspace().loaded();
+        keyspace.loaded();
         positions.noteStarted();
         applySettings();
         hasStarted = true;
@@ -168,7 +178,7 @@ public final class Recovery implements AutoCloseable {
         }
         AofLoadResult loaded;
         try {
-            loaded = load(dispatch.keyspace(), compaction);
+            loaded = load(keyspace, compaction);
         } catch (IOException e) {
             upgrade.undo();
             throw e;
@@ -182,7 +192,7 @@ public final class Recovery implements AutoCloseable {
         if (loaded.commands() > 0) {
             positions.noteLoaded(null); // the data is no longer that of the base
         }
-        writer = AofWriter.start(journal, config, disk, dispatch.clock(), loaded, this::stopWriting);
+        writer = AofWriter.start(journal, config, disk, clock, loaded, this::stopWriting);
         return loaded;
     }
 
@@ -205,7 +215,7 @@ public final class Recovery implements AutoCloseable {
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(path, arena);
             long size = mapped.byteSize();
-            var into = dispatch.keyspace();
+            var into = keyspace;
             long bytes = into.loadLimit().run(() -> load(path, mapped.address(), size, into, true));
             if (bytes < size) {
                 LOG.log(Level.WARNING, "{0} has {1} bytes after its end, which are ignored", new Object[] {
@@ -228,7 +238,7 @@ public final class Recovery implements AutoCloseable {
     }
 
     private RdbLoad newLoad(Path path, long address, long size, Keyspace into, boolean dropsExpired) {
-        long nowMs = dispatch.clock().nowMs();
+        long nowMs = clock.nowMs();
         var reached = new LoadProgress(nowMs, size);
         progress = reached;
         boolean checksums = snapshots.get().checksums();
@@ -295,7 +305,7 @@ public final class Recovery implements AutoCloseable {
                             writing.config().path());
                 }
             } else if (next.appendOnly()) {
-                writer = AofWriter.startEmpty(journal, next, disk, dispatch.clock(), this::stopWriting);
+                writer = AofWriter.startEmpty(journal, next, disk, clock, this::stopWriting);
             }
         } catch (IOException e) {
             throw new ConfigException("the append-only file cannot be switched on or off: " + e.getMessage());
@@ -323,7 +333,7 @@ public final class Recovery implements AutoCloseable {
         }
         var writing = writer;
         if (writing == null) {
-            writing = AofWriter.startEmpty(journal, config, disk, dispatch.clock(), this::stopWriting);
+            writing = AofWriter.startEmpty(journal, config, disk, clock, this::stopWriting);
             transitory = true;
             writer = writing;
         }
@@ -337,7 +347,7 @@ public final class Recovery implements AutoCloseable {
             return "a write of the master could not be applied here, and only the present file has it";
         }
         boolean waitsWithOutdatedLog =
-                journal.end() == outdatedLogEnd && dispatch.state().master().isEmpty();
+                journal.end() == outdatedLogEnd && state.master().isEmpty();
         return waitsWithOutdatedLog || positions.isUnchangedBase()
                 ? "this node waits for an election, and only the present files show the age of its data"
                 : null;
@@ -366,7 +376,7 @@ public final class Recovery implements AutoCloseable {
         long began = System.nanoTime();
         libraries.clear(); // the file has its own
         AofLoadResult loaded;
-        try (var replay = new Replay(dispatch, into, compaction)) {
+        try (var replay = new Replay(appliers, into, compaction)) {
             loaded = new AofLoader(fileConfig(), disk).load(new CommandSink() {
                 @Override
                 public void command(int db, Slice[] arguments, int count) {
@@ -478,20 +488,20 @@ public final class Recovery implements AutoCloseable {
     }
 
     private boolean hasRoomToClose(AofWriter writing) {
-        return writing.awaitWritten() && !dispatch.state().is(ServingState.DISK_FULL);
+        return writing.awaitWritten() && !state.is(ServingState.DISK_FULL);
     }
 
     /// Whether the append-only file can be replayed beside the current data. Its history may have been much larger
     /// than this data, so a process that the kernel would kill for that never tries.
     private boolean hasRoomForReplay() {
-        return MemoryCeiling.LIMIT_BYTES == 0 && hasRoomFor(dispatch.keyspace().usedMemory());
+        return MemoryCeiling.LIMIT_BYTES == 0 && hasRoomFor(keyspace.usedMemory());
     }
 
     /// Whether this much new data can be loaded beside the current data, within `maxmemory` and the memory ceiling.
     public boolean hasRoomFor(long bytes) {
         var ceiling = MemoryCeiling.PROCESS;
         long bufferBytes = ceiling.bytes() / 16;
-        return dispatch.keyspace().hasRoomFor(bytes) && ceiling.hasRoom(bytes + bufferBytes);
+        return keyspace.hasRoomFor(bytes) && ceiling.hasRoom(bytes + bufferBytes);
     }
 
     /// Replaces all data of a replica with that of the append-only file, and continues to append to the file.
@@ -510,13 +520,13 @@ public final class Recovery implements AutoCloseable {
                     ErrorText.of(e));
             missing.replayFailed();
             fresh.close();
-            dispatch.keyspace().deleteAll();
-            writer = AofWriter.startEmpty(journal, fileConfig(), disk, dispatch.clock(), this::stopWriting);
+            keyspace.deleteAll();
+            writer = AofWriter.startEmpty(journal, fileConfig(), disk, clock, this::stopWriting);
             return;
         }
-        dispatch.keyspace().swapWith(fresh, () -> journal.resetTo(loaded.end(), loaded.epochs()));
+        keyspace.swapWith(fresh, () -> journal.resetTo(loaded.end(), loaded.epochs()));
         fresh.close();
-        writer = AofWriter.start(journal, fileConfig(), disk, dispatch.clock(), loaded, this::stopWriting);
+        writer = AofWriter.start(journal, fileConfig(), disk, clock, loaded, this::stopWriting);
     }
 
     /// The settings of the present append-only file, which does not move if `dir` changes.
@@ -572,7 +582,7 @@ public final class Recovery implements AutoCloseable {
     ///
     /// @return false in these cases, or if there is no complete file
     boolean reloadLocked() throws IOException {
-        if (MemoryCeiling.LIMIT_BYTES > 0 || dispatch.state().is(ServingState.REPLICA)) {
+        if (MemoryCeiling.LIMIT_BYTES > 0 || state.is(ServingState.REPLICA)) {
             return false;
         }
         return withSettingsDeferred(writing -> {
@@ -589,7 +599,7 @@ public final class Recovery implements AutoCloseable {
         stopIfItFails(() -> {
             writing.close();
             if (!hasRoomForReplay()) {
-                dispatch.keyspace().deleteAllLocked();
+                keyspace.deleteAllLocked();
             }
             var fresh = keyspaces.get();
             var loaded = load(fresh, (_, _) -> {}); // the defragmenter may be waiting for a slot
@@ -597,9 +607,9 @@ public final class Recovery implements AutoCloseable {
                 throw new IOException(
                         "the append-only file ends at " + loaded.end() + ", the journal at " + journal.end());
             }
-            dispatch.keyspace().swapWithLocked(fresh);
+            keyspace.swapWithLocked(fresh);
             fresh.close();
-            writer = AofWriter.start(journal, fileConfig(), disk, dispatch.clock(), loaded, this::stopWriting);
+            writer = AofWriter.start(journal, fileConfig(), disk, clock, loaded, this::stopWriting);
         });
     }
 
@@ -656,7 +666,7 @@ public final class Recovery implements AutoCloseable {
 
     /// Whether the load in progress shares the memory with clients, and a master can replace its data if it fails.
     private boolean isRollback() {
-        return hasStarted && dispatch.state().is(ServingState.REPLICA);
+        return hasStarted && state.is(ServingState.REPLICA);
     }
 
     public Keyspace newKeyspace() {
@@ -687,12 +697,12 @@ public final class Recovery implements AutoCloseable {
     /// get a LOADING error meanwhile. If the new data cannot be loaded, the process stops, because the old data
     /// is then only on disk. No snapshot may be in progress.
     public void loadAfterDeletion(Loading loading) throws IOException {
-        dispatch.state().restrict(ServingState.LOADING);
+        state.restrict(ServingState.LOADING);
         stopIfItFails(() -> {
-            dispatch.keyspace().deleteAll();
+            keyspace.deleteAll();
             loading.run();
         });
-        dispatch.state().lift(ServingState.LOADING);
+        state.lift(ServingState.LOADING);
     }
 
     /// Loads the append-only file again, after the data was deleted for an invalid snapshot.

@@ -1,8 +1,7 @@
 package io.redpoll.node.persistence;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.dispatch.DispatchContext;
-import io.redpoll.node.replay.Applier;
+import io.redpoll.node.replay.Appliers;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.file.PrivateFiles;
 import java.io.IOException;
@@ -25,7 +24,9 @@ public final class Reload {
     private static final long TURN_MS_MAX = 60_000;
     private static final int PIECE_BYTES = 1 << 20;
 
-    private final DispatchContext dispatch;
+    private final ServingState state;
+    private final Keyspace keyspace;
+    private final Appliers appliers;
     private final Recovery recovery;
     private final Rewriter rewriter;
     private final SnapshotStarter cuts;
@@ -33,12 +34,16 @@ public final class Reload {
 
     /// @param directory the directory for the temporary file
     public Reload(
-            DispatchContext dispatch,
+            ServingState state,
+            Keyspace keyspace,
+            Appliers appliers,
             Recovery recovery,
             Rewriter rewriter,
             SnapshotStarter cuts,
             Supplier<Path> directory) {
-        this.dispatch = dispatch;
+        this.state = state;
+        this.keyspace = keyspace;
+        this.appliers = appliers;
         this.recovery = recovery;
         this.rewriter = rewriter;
         this.cuts = cuts;
@@ -62,7 +67,7 @@ public final class Reload {
     }
 
     private void alone(SnapshotStarter.Work<IOException> work) throws IOException {
-        if (dispatch.state().is(ServingState.LOADING)) {
+        if (state.is(ServingState.LOADING)) {
             throw new IOException("the data is still being loaded");
         }
         rewriter.cancel();
@@ -75,11 +80,11 @@ public final class Reload {
             throw new IOException(e);
         }
         cuts.beginApplying();
-        dispatch.keyspace().locks().lockAll();
+        keyspace.locks().lockAll();
         try {
             cuts.exclusively(work); // a promotion appends to the journal without any slot lock
         } finally {
-            dispatch.keyspace().locks().unlockAll();
+            keyspace.locks().unlockAll();
             cuts.endApplying();
             cuts.endTurn();
         }
@@ -100,7 +105,7 @@ public final class Reload {
         var text = recovery.newRespEncoder();
         try (var out = PrivateFiles.open(
                 file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
-            dispatch.keyspace().showLocked(text.ofWalk(), () -> {
+            keyspace.showLocked(text.ofWalk(), () -> {
                 if (text.size() >= PIECE_BYTES) {
                     drain(text, out, pieces);
                 }
@@ -137,7 +142,7 @@ public final class Reload {
                 apply(file, pieces, loaded);
                 return loaded;
             });
-            dispatch.keyspace().swapWithLocked(loaded);
+            keyspace.swapWithLocked(loaded);
         } finally {
             loaded.close();
         }
@@ -146,7 +151,7 @@ public final class Reload {
     /// Maps the pieces, so that the kernel can drop the pages of a large command if memory is short.
     private void apply(Path file, List<Integer> pieces, Keyspace loaded) throws IOException {
         try (var in = FileChannel.open(file);
-                var applier = new Applier(dispatch, loaded)) {
+                var applier = appliers.forJournal(loaded)) {
             long position = 0;
             for (int length : pieces) {
                 try (var arena = Arena.ofConfined()) {

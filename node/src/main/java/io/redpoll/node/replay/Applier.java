@@ -7,11 +7,11 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandFinder;
 import io.redpoll.node.command.CommandMemory;
+import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.DispatchControl;
 import io.redpoll.node.command.Handler;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.ScriptCalls;
-import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.HandlerErrors;
 import io.redpoll.node.dispatch.HeldSlots;
 import io.redpoll.node.dispatch.KeyWaits;
@@ -80,32 +80,26 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// Set while a slow record holds locks.
     private LongCommands.@Nullable Running slow;
 
-    /// Creates an applier for journal records that this version wrote, in which every command succeeds.
-    ///
-    /// @param keyspace either the keyspace that is being served, or the one that a full resynchronization fills
-    public Applier(DispatchContext shared, Keyspace keyspace) {
-        this(shared, keyspace, null);
-    }
-
-    /// Creates an applier for a file that another server may have written: it runs scripts, and skips commands that
-    /// fail.
-    ///
-    /// @param failed called with the name and the error of each command that fails
-    static Applier ofFile(DispatchContext shared, Keyspace keyspace, Consumer<String> failed) {
-        return new Applier(shared, keyspace, failed);
-    }
-
-    private Applier(DispatchContext shared, Keyspace keyspace, @Nullable Consumer<String> failed) {
+    /// @param isServed whether clients use the keyspace
+    /// @param failed see [Appliers#forFile]; null if every command must succeed
+    Applier(
+            CommandTable table,
+            Keyspace keyspace,
+            boolean isServed,
+            Clock clock,
+            ChangeNotifier notifier,
+            KeyWaits waits,
+            LongCommands longCommands,
+            @Nullable Consumer<String> failed) {
         this.failed = failed;
-        this.clock = shared.clock();
-        this.finder = new CommandFinder(shared.table(), true);
+        this.clock = clock;
+        this.finder = new CommandFinder(table, true);
         this.keyspace = keyspace;
-        var observers = shared.observers();
-        this.notifier = failed == null ? observers.newNotifier() : observers.newNotifierForLoad();
-        this.waits = shared.keyWaits();
-        this.isServed = keyspace == shared.keyspace();
+        this.notifier = notifier;
+        this.waits = waits;
+        this.isServed = isServed;
         this.access = keyspace.access();
-        this.longCommands = shared.longCommands();
+        this.longCommands = longCommands;
         this.held = new HeldSlots(keyspace.locks(), longCommands);
         held.bePatient();
         this.session = Session.withoutClient(

@@ -4,7 +4,6 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.Flag;
-import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.Dispatcher;
 import io.redpoll.node.session.Caller;
 import io.redpoll.node.session.DiscardingConnection;
@@ -46,10 +45,12 @@ public final class MasterStreamApplier implements AutoCloseable {
     private boolean isAcknowledgementWanted;
     private long openBytes;
 
+    /// @param dispatcher for this object alone
+    /// @param databases the number of databases of this node
     /// @param failed called with the name and the error of each command that fails
-    public MasterStreamApplier(DispatchContext dispatch, BiConsumer<String, String> failed) {
-        this.dispatcher = dispatch.dispatcher();
-        this.databases = dispatch.keyspace().databases();
+    public MasterStreamApplier(Dispatcher dispatcher, int databases, BiConsumer<String, String> failed) {
+        this.dispatcher = dispatcher;
+        this.databases = databases;
         this.failed = failed;
         dispatcher.waitForLocks();
     }

@@ -1,7 +1,6 @@
 package io.redpoll.node.replay;
 
 import io.redpoll.node.command.CommandMemory;
-import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.bytes.Slice;
@@ -52,10 +51,10 @@ public final class Replay implements AutoCloseable {
     private long failedCount;
     private String firstFailure = "";
 
-    public Replay(DispatchContext shared, Keyspace keyspace, Compaction compaction) {
+    public Replay(Appliers appliers, Keyspace keyspace, Compaction compaction) {
         Runnable releaseCaches = this::releaseCaches;
         afterCommand = () -> compaction.runIfNeeded(keyspace, releaseCaches);
-        alone = Applier.ofFile(shared, keyspace, this::failed);
+        alone = appliers.forFile(keyspace, this::failed);
         int count = MemoryCeiling.PROCESS.bytes() > 0
                 ? 1
                 : Math.clamp(
@@ -63,7 +62,7 @@ public final class Replay implements AutoCloseable {
                         1,
                         Runtime.getRuntime().availableProcessors());
         for (int i = 0; i < count; i++) {
-            lanes.add(new Lane(Applier.ofFile(shared, keyspace, this::failed), i));
+            lanes.add(new Lane(appliers.forFile(keyspace, this::failed), i));
         }
     }
 

@@ -146,7 +146,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
                         .setShardId(status.getShardId())
                         .setNodeId(status.getNodeId())
                         .setPosition(status.getPosition())
-                        .setTimeMs(member.data().dispatch().clock().nowMs())
+                        .setTimeMs(member.data().clock().nowMs())
                         .setKeys(member.data().keys()))
                 .build());
         sentAtNs = clock.nowNs();

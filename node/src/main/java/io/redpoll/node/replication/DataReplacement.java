@@ -69,7 +69,7 @@ final class DataReplacement {
                 failure[0] = e;
                 fresh.deleteAll();
                 data.recovery().restoreDeletedData();
-                data.dispatch().observers().dataReplaced();
+                data.observers().dataReplaced();
                 return;
             }
             begun[0] = replace(replacementOfLibraries);
@@ -104,7 +104,7 @@ final class DataReplacement {
                 data.recovery().missingWrites().clear();
                 begun[0] = beginRewrite();
             });
-            data.dispatch().observers().dataReplaced();
+            data.observers().dataReplaced();
         } finally {
             data.cuts().endApplying();
         }

@@ -1,45 +1,51 @@
 package io.redpoll.node.replication;
 
+import io.redpoll.node.changes.KeyspaceObservers;
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.command.CommandTable;
+import io.redpoll.node.dispatch.Dispatchers;
+import io.redpoll.node.dispatch.Evictions;
 import io.redpoll.node.dispatch.Expirer;
+import io.redpoll.node.dispatch.KeyWaits;
+import io.redpoll.node.dispatch.Pauses;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.persistence.Recovery;
 import io.redpoll.node.persistence.Rewriter;
 import io.redpoll.node.persistence.Saver;
 import io.redpoll.node.persistence.SnapshotStarter;
 import io.redpoll.node.replay.Applier;
+import io.redpoll.node.replay.Appliers;
 import io.redpoll.node.shard.EpochTables;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.Position;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /// This node's copy of the shard: the keyspace, its journal, and the classes that save both to disk.
 ///
 /// @param time for timeouts that concern other nodes
 public record LocalData(
-        DispatchContext dispatch,
+        ServingState state,
+        Keyspace keyspace,
+        Journal journal,
+        Clock clock,
+        Supplier<CommandTable> commands,
+        Dispatchers dispatchers,
+        Appliers appliers,
+        KeyspaceObservers observers,
+        KeyWaits keyWaits,
+        Pauses pauses,
+        Evictions evictions,
         Expirer expirer,
         SnapshotStarter cuts,
         Recovery recovery,
         Rewriter rewriter,
         Saver saver,
         MonotonicClock time) {
-    Journal journal() {
-        return dispatch.journal();
-    }
-
-    Keyspace keyspace() {
-        return dispatch.keyspace();
-    }
-
-    ServingState state() {
-        return dispatch.state();
-    }
-
     Applier applier(Keyspace keyspace) {
-        return new Applier(dispatch, keyspace);
+        return appliers.forJournal(keyspace);
     }
 
     /// The position up to which this node has the journal.
@@ -73,7 +79,7 @@ public record LocalData(
         if (!keyspace().locks().passAll(isCancelled)) {
             return false;
         }
-        dispatch.awaitEvictions();
+        evictions.awaitAll();
         expirer.awaitSweep();
         return true;
     }

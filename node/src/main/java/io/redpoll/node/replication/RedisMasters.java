@@ -133,7 +133,8 @@ final class RedisMasters implements AutoCloseable {
     synchronized MasterStreamApplier client() {
         var known = client;
         if (known == null) {
-            known = new MasterStreamApplier(data.dispatch(), this::failed);
+            known = new MasterStreamApplier(
+                    data.dispatchers().create(), data.keyspace().databases(), this::failed);
             client = known;
         }
         return known;

@@ -39,7 +39,7 @@ final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         this.data = data;
         this.dataLoss = dataLoss;
         this.onPublished = onPublished;
-        this.records = new RecordCheck(data.dispatch().table(), data.keyspace().databases());
+        this.records = new RecordCheck(data.commands().get(), data.keyspace().databases());
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
     }
 
@@ -86,7 +86,7 @@ final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         try {
             return data.recovery().cutTo(position);
         } finally {
-            data.dispatch().observers().dataReplaced();
+            data.observers().dataReplaced();
             data.cuts().endApplying();
             data.cuts().endTurn();
         }

@@ -133,7 +133,7 @@ final class RoleEffects implements ShardRole.Node {
         }
         feeds.endAll("the master stepped down: " + reason);
         waits.endAll(CommandException.UNBLOCKED);
-        data.dispatch().endWaiting();
+        data.keyWaits().failAll();
     }
 
     /// Disconnects the clients of a replica before it serves as the master, so that its new clients stay connected.
@@ -178,7 +178,7 @@ final class RoleEffects implements ShardRole.Node {
     @Override
     public void becameMaster() {
         lastMaster = null;
-        data.dispatch().lookAgain();
+        data.keyWaits().resumeAll();
         failoverPause.end();
     }
 

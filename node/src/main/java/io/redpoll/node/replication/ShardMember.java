@@ -149,7 +149,7 @@ public final class ShardMember implements AutoCloseable {
                 },
                 journal,
                 () -> data.recovery().isAppendOnly());
-        failoverPause = new FailoverPause(state, data.dispatch().pauses(), timer);
+        failoverPause = new FailoverPause(state, data.pauses(), timer);
         lostWrites = new LostWritesCheck(data, identity, failoverPause);
         standalone = new StandaloneRole(identity, data, config, directory, disk);
         agreement = new StrictAgreement(

@@ -128,7 +128,7 @@ public final class SyncCommands implements Family {
 
     /// If `rename-command` has hidden UPGRADE, this node replies like Redis, so that the replica stays with PSYNC.
     private void requireKeys(Call call, int index) {
-        if (member.data().dispatch().table().find(UPGRADE) == null) {
+        if (member.data().commands().get().find(UPGRADE) == null) {
             throw unrecognized(call, index);
         }
         if (member.data().state().is(ServingState.LOADING) || member.data().keys() == 0) {

@@ -9,7 +9,6 @@ import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.command.ScriptCalls;
 import io.redpoll.node.command.ScriptFlags;
 import io.redpoll.node.command.UndeclaredKeyException;
-import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.LongCommands;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.process.MemoryCeiling;
@@ -30,8 +29,9 @@ public final class Scripts implements AutoCloseable {
 
     /// @param busyReplyMs how long a script may run before other clients get BUSY
     /// @param version the Redis version that scripts see
-    public Scripts(DispatchContext dispatch, ScheduledExecutorService timer, LongSupplier busyReplyMs, String version) {
-        this.longCommands = dispatch.longCommands();
+    public Scripts(
+            LongCommands longCommands, ScheduledExecutorService timer, LongSupplier busyReplyMs, String version) {
+        this.longCommands = longCommands;
         this.timer = timer;
         this.busyReplyMs = busyReplyMs;
         var globals = new ScriptGlobals(version);

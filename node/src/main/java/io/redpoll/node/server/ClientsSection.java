@@ -1,6 +1,7 @@
 package io.redpoll.node.server;
 
-import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.changes.Watches;
+import io.redpoll.node.dispatch.KeyWaits;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
 import io.redpoll.node.session.Session;
@@ -11,13 +12,16 @@ import org.jspecify.annotations.Nullable;
 public final class ClientsSection implements InfoSection {
     private final Sessions sessions;
     private final ServerLimits limits;
-    private final @Nullable DispatchContext dispatch;
+    private final @Nullable KeyWaits waits;
+    private final @Nullable Watches watches;
 
-    /// @param dispatch where clients wait for keys; null in a process without data
-    public ClientsSection(Sessions sessions, ServerLimits limits, @Nullable DispatchContext dispatch) {
+    /// @param waits null in a process without data
+    /// @param watches null in a process without data
+    public ClientsSection(Sessions sessions, ServerLimits limits, @Nullable KeyWaits waits, @Nullable Watches watches) {
         this.sessions = sessions;
         this.limits = limits;
-        this.dispatch = dispatch;
+        this.waits = waits;
+        this.watches = watches;
     }
 
     @Override
@@ -57,9 +61,9 @@ public final class ClientsSection implements InfoSection {
                                 .count())
                 .line("pubsub_clients", subscribers)
                 .line("watching_clients", watching)
-                .line("clients_in_timeout_table", dispatch == null ? 0 : dispatch.timedWaits())
-                .line("total_watched_keys", dispatch == null ? 0 : dispatch.watchedKeys())
-                .line("total_blocking_keys", dispatch == null ? 0 : dispatch.awaitedKeys())
-                .line("total_blocking_keys_on_nokey", dispatch == null ? 0 : dispatch.lossMindedKeys());
+                .line("clients_in_timeout_table", waits == null ? 0 : waits.waitCountWithTimeout())
+                .line("total_watched_keys", watches == null ? 0 : watches.keys())
+                .line("total_blocking_keys", waits == null ? 0 : waits.keyCount())
+                .line("total_blocking_keys_on_nokey", waits == null ? 0 : waits.keyCountFailingOnDeletion());
     }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.config.ClusterDownConfig;
@@ -97,10 +98,10 @@ class AdmissionTest {
         }
     }
 
-    private DispatchContext dispatch(ServingState state) {
-        var dispatch = DispatchContexts.of(
+    private TestDispatch dispatch(ServingState state) {
+        var dispatch = new TestDispatch(
                 state, keyspace, new Journal(JournalConfig.defaults(Path.of("."))), slab, Clock.SYSTEM);
-        var scripts = new Scripts(dispatch, timer, () -> 5000, "7.2.4");
+        var scripts = new Scripts(dispatch.longCommands(), timer, () -> 5000, "7.2.4");
         dispatch.commands(CommandTable.of(
                 new StringCommands(() -> 512L << 20),
                 new KeyCommands(() -> 16, () -> false),
@@ -120,7 +121,7 @@ class AdmissionTest {
         return dispatch;
     }
 
-    private ManualLoop.Client begin(DispatchContext dispatch) {
+    private ManualLoop.Client begin(TestDispatch dispatch) {
         var client = loop.client(dispatch);
         assertEquals("+OK", client.ask("SET {k} old"));
         assertTrue(client.ask("FUNCTION LOAD \"#!lua name=library\\nredis.register_function('write',"
@@ -243,7 +244,7 @@ class AdmissionTest {
         config.maxmemoryBytes(rule == Rule.NO_MEMORY ? 1 : 0);
         state.restrict(rule.restriction);
         assertTrue(writer.ask("LPUSH from x").startsWith("-" + rule.code));
-        dispatch.lookAgain();
+        dispatch.keyWaits().resumeAll();
         loop.turn();
         assertEquals("", blocked.heard());
         state.lift(rule.restriction);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.sun.management.ThreadMXBean;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.config.JournalConfig;
@@ -55,7 +56,7 @@ class AllocationTest {
     private Dispatcher dispatcher() {
         var state = new ServingState(false, "0".repeat(40));
         var journal = new Journal(JournalConfig.defaults(Path.of(".")));
-        var dispatch = DispatchContexts.of(state, keyspace, journal, slab, Clock.SYSTEM);
+        var dispatch = new TestDispatch(state, keyspace, journal, slab, Clock.SYSTEM);
         dispatch.commands(CommandTable.of(
                 new StringCommands(() -> 512L << 20),
                 new BitmapCommands(() -> 512L << 20),

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.ArgumentMemory;
 import io.redpoll.node.command.Call;
@@ -41,8 +42,8 @@ class CommandJournallerTest {
     private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
     private final Journal journal = new Journal(JournalConfig.defaults(Path.of(".")));
     private final CommandTable table = CommandTable.of(new StringCommands(() -> 512L << 20), new Faulty());
-    private final DispatchContext dispatch =
-            DispatchContexts.of(new ServingState(false, TwoNodes.SELF), keyspace, journal, slab, Clock.SYSTEM);
+    private final TestDispatch dispatch =
+            new TestDispatch(new ServingState(false, TwoNodes.SELF), keyspace, journal, slab, Clock.SYSTEM);
 
     CommandJournallerTest() {
         dispatch.commands(table);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.AwaitedKeys;
 import io.redpoll.node.command.Call;
@@ -21,7 +22,6 @@ import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
-import io.redpoll.node.replay.Applier;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Type;
 import io.redpoll.platform.bytes.Slice;
@@ -52,8 +52,8 @@ class KeyWaitsTest {
         keyspace.close();
     }
 
-    private DispatchContext dispatch(ServingState state) {
-        var dispatch = DispatchContexts.of(
+    private TestDispatch dispatch(ServingState state) {
+        var dispatch = new TestDispatch(
                 state, keyspace, new Journal(JournalConfig.defaults(Path.of("."))), slab, Clock.SYSTEM);
         dispatch.commands(CommandTable.of(
                 new StringCommands(() -> 512L << 20),
@@ -124,7 +124,7 @@ class KeyWaitsTest {
         loop.client(dispatch).ask("BLPOP foo 0");
         loop.turn();
         for (int i = 0; i < 100; i++) {
-            dispatch.lookAgain();
+            dispatch.keyWaits().resumeAll();
         }
         assertEquals(2, loop.pendingTasks());
     }
@@ -134,7 +134,7 @@ class KeyWaitsTest {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         loop.client(dispatch).ask("BLPOP foo 0");
         var queue = dispatch.keyWaits().queues(0).getFirst();
-        dispatch.endWaiting();
+        dispatch.keyWaits().failAll();
         assertEquals(0, queue.key.length);
     }
 
@@ -145,15 +145,15 @@ class KeyWaitsTest {
         var dispatch = dispatch(state);
         var client = loop.client(dispatch);
         assertEquals("", client.ask("BLPOP foo 0"));
-        dispatch.redirectWaiting();
+        dispatch.keyWaits().redirectAll();
         loop.turn();
         assertTrue(client.session.isWaiting());
         state.slots(TwoNodes.map(TwoNodes.OTHER));
-        dispatch.redirectWaiting();
+        dispatch.keyWaits().redirectAll();
         loop.turn();
         assertEquals("-MOVED 12182 there:2", client.heard());
         assertFalse(client.session.isWaiting());
-        assertEquals(0, dispatch.awaitedKeys());
+        assertEquals(0, dispatch.keyWaits().keyCount());
     }
 
     @Test
@@ -161,13 +161,13 @@ class KeyWaitsTest {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         var client = loop.client(dispatch);
         assertEquals("", client.ask("BLPOP foo bar 0"));
-        assertEquals(2, dispatch.awaitedKeys());
-        dispatch.endWaiting();
+        assertEquals(2, dispatch.keyWaits().keyCount());
+        dispatch.keyWaits().failAll();
         loop.turn();
         assertEquals(
                 "-UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)",
                 client.heard());
-        assertEquals(0, dispatch.awaitedKeys());
+        assertEquals(0, dispatch.keyWaits().keyCount());
     }
 
     @Test
@@ -186,7 +186,7 @@ class KeyWaitsTest {
             assertEquals("+OK", other.ask("SET foo y"));
             loop.turn();
             assertTrue(watching.session.isWaiting());
-            assertEquals(1, dispatch.lossMindedKeys());
+            assertEquals(1, dispatch.keyWaits().keyCountFailingOnDeletion());
             loss.lines().forEach(other::ask);
             loop.turn();
             assertEquals(errors.get(loss), watching.heard(), loss);
@@ -199,7 +199,7 @@ class KeyWaitsTest {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         var watching = loop.client(dispatch);
         assertEquals("", watching.ask("WATCHING foo"));
-        try (var applier = new Applier(dispatch, keyspace)) {
+        try (var applier = dispatch.appliers().forJournal(keyspace)) {
             var record = Slice.of("*3\r\n$3\r\nSET\r\n$3\r\nfoo\r\n$5\r\nready\r\n");
             applier.apply(0, record.address(), record.length());
         }
@@ -214,7 +214,7 @@ class KeyWaitsTest {
         var waiting = loop.client(dispatch);
         assertEquals("", waiting.ask("BLPOP foo 0"));
         state.restrict(ServingState.PAUSED);
-        try (var applier = new Applier(dispatch, keyspace)) {
+        try (var applier = dispatch.appliers().forJournal(keyspace)) {
             var record = Slice.of("*3\r\n$5\r\nRPUSH\r\n$3\r\nfoo\r\n$1\r\nx\r\n");
             applier.apply(0, record.address(), record.length());
         }
@@ -270,12 +270,12 @@ class KeyWaitsTest {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         var waiting = loop.client(dispatch);
         assertEquals("", waiting.ask("BLPOP foo 1"));
-        assertEquals(1, dispatch.timedWaits());
+        assertEquals(1, dispatch.keyWaits().waitCountWithTimeout());
         var reason = waiting.session.waiting();
         assertTrue(reason != null);
         reason.cancel();
-        assertEquals(0, dispatch.timedWaits());
-        assertEquals(0, dispatch.awaitedKeys());
+        assertEquals(0, dispatch.keyWaits().waitCountWithTimeout());
+        assertEquals(0, dispatch.keyWaits().keyCount());
         var other = loop.client(dispatch);
         assertEquals(":1", other.ask("RPUSH foo x"));
         assertEquals("$1\r\nx", other.ask("LPOP foo"));

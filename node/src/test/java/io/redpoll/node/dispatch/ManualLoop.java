@@ -1,6 +1,7 @@
 package io.redpoll.node.dispatch;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.session.DiscardingConnection;
 import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.Slice;
@@ -21,7 +22,7 @@ final class ManualLoop {
 
     private final Queue<Runnable> scheduled = new ConcurrentLinkedQueue<>();
 
-    Client client(DispatchContext dispatch) {
+    Client client(TestDispatch dispatch) {
         return client(dispatch.dispatcher());
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufInputStream;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.config.Config;
@@ -54,7 +55,6 @@ import io.redpoll.node.persistence.Reload;
 import io.redpoll.node.persistence.RespSnapshotEncoder;
 import io.redpoll.node.persistence.Rewriter;
 import io.redpoll.node.persistence.SnapshotStarter;
-import io.redpoll.node.replay.Applier;
 import io.redpoll.node.replay.Replay;
 import io.redpoll.node.server.SelectCommands;
 import io.redpoll.node.session.DiscardingConnection;
@@ -105,7 +105,7 @@ public final class ModelNode implements AutoCloseable {
     private final long usedBefore = SLAB.usedExactly();
     private final Keyspace keyspace;
     private final Journal journal = new Journal(JournalConfig.defaults(NOWHERE));
-    private final DispatchContext dispatch;
+    private final TestDispatch dispatch;
     private final Expirer expirer;
     private final Dispatcher dispatcher;
     private final Rewriter rewriter;
@@ -126,15 +126,19 @@ public final class ModelNode implements AutoCloseable {
         KeyspaceConfig keyspaceConfig = KeyspaceDirectives.follow(config);
         keyspace = new Keyspace(keyspaceConfig, SLAB, () -> nowMs);
         var state = new ServingState(false, "0".repeat(40));
-        dispatch = DispatchContexts.of(state, keyspace, journal, SLAB, () -> nowMs);
-        expirer = new Expirer(dispatch, () -> elapsedNs);
+        dispatch = new TestDispatch(state, keyspace, journal, SLAB, () -> nowMs);
+        expirer = dispatch.newExpirer(() -> elapsedNs);
         var cuts = new SnapshotStarter(keyspace, journal.file());
         var recovery = new Recovery(
                 () -> "",
                 JournalConfig.defaults(NOWHERE),
                 () -> SnapshotConfig.of(config),
                 Disk.system(),
-                dispatch,
+                dispatch.state(),
+                keyspace,
+                journal,
+                () -> nowMs,
+                dispatch.appliers(),
                 () -> keyspace,
                 error -> {});
         rewriter = new Rewriter(
@@ -178,9 +182,18 @@ public final class ModelNode implements AutoCloseable {
                 new DumpCommands(() -> RdbVersion.AUTO),
                 new DebugCommands(
                         () -> ProtectedCommandAccess.YES,
-                        dispatch,
+                        keyspace,
+                        dispatch.internalClients(),
+                        dispatch.scriptsMayDebug(),
                         expirer,
-                        new Reload(dispatch, recovery, rewriter, cuts, () -> NOWHERE)),
+                        new Reload(
+                                dispatch.state(),
+                                keyspace,
+                                dispatch.appliers(),
+                                recovery,
+                                rewriter,
+                                cuts,
+                                () -> NOWHERE)),
                 new ConfigCommands(config, () -> {})));
         dispatcher = dispatch.dispatcher();
         session =
@@ -316,7 +329,7 @@ public final class ModelNode implements AutoCloseable {
 
     private void replay() {
         try (var other = empty();
-                var applier = new Applier(other.dispatch, other.keyspace);
+                var applier = other.dispatch.appliers().forJournal(other.keyspace);
                 var records = Objects.requireNonNull(journal.reader(0))) {
             while (records.poll(1 << 20)) {
                 long end = records.address() + records.length();
@@ -331,7 +344,7 @@ public final class ModelNode implements AutoCloseable {
     /// Replays the journal on several threads, in the same way as an append-only file at startup.
     private void replayInLanes() {
         try (var other = empty();
-                var replay = new Replay(other.dispatch, other.keyspace, (_, _) -> {});
+                var replay = new Replay(other.dispatch.appliers(), other.keyspace, (_, _) -> {});
                 var records = Objects.requireNonNull(journal.reader(0))) {
             while (records.poll(1 << 20)) {
                 long end = records.address() + records.length();
@@ -366,7 +379,7 @@ public final class ModelNode implements AutoCloseable {
         var snapshot = new RespSnapshotEncoder(NOWHERE, MemoryCeiling.PROCESS);
         keyspace.cut(snapshot, () -> {}).run();
         try (var other = empty();
-                var applier = new Applier(other.dispatch, other.keyspace)) {
+                var applier = other.dispatch.appliers().forJournal(other.keyspace)) {
             for (var piece = snapshot.take(); piece != null; piece = snapshot.take()) {
                 applier.applyEach(piece.memoryAddress(), piece.readableBytes());
                 piece.release();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ClusterCommands;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
@@ -77,7 +78,7 @@ class MovingSlotTest {
     private final ManualLoop loop = new ManualLoop();
     private final List<AutoCloseable> open = new ArrayList<>(List.of(keyspace::close, timer::shutdownNow));
     private final ServingState state = new ServingState(true, SELF);
-    private final DispatchContext dispatch = dispatch();
+    private final TestDispatch dispatch = dispatch();
     private final ManualLoop.Client client;
 
     MovingSlotTest() {
@@ -93,10 +94,10 @@ class MovingSlotTest {
         }
     }
 
-    private DispatchContext dispatch() {
-        var made = DispatchContexts.of(
+    private TestDispatch dispatch() {
+        var made = new TestDispatch(
                 state, keyspace, new Journal(JournalConfig.defaults(Path.of("."))), slab, Clock.SYSTEM);
-        var scripts = new Scripts(made, timer, () -> 5000, "7.2.4");
+        var scripts = new Scripts(made.longCommands(), timer, () -> 5000, "7.2.4");
         made.commands(CommandTable.of(
                 new StringCommands(() -> 512L << 20),
                 new KeyCommands(() -> 16, () -> true),
@@ -296,11 +297,11 @@ class MovingSlotTest {
         var blocked = loop.client(dispatch);
         assertEquals("", blocked.ask("BLPOP {k}list 0"));
         state.slots(map(SELF, OTHER));
-        dispatch.redirectWaiting();
+        dispatch.keyWaits().redirectAll();
         loop.turn();
         assertEquals("", blocked.heard());
         state.slots(map(OTHER, null));
-        dispatch.redirectWaiting();
+        dispatch.keyWaits().redirectAll();
         loop.turn();
         assertEquals(MOVED, blocked.heard());
     }
@@ -314,7 +315,7 @@ class MovingSlotTest {
         loop.turn();
         assertEquals("", blocked.heard());
         state.slots(map(SELF, null));
-        dispatch.redirectWaiting();
+        dispatch.keyWaits().redirectAll();
         loop.turn();
         assertEquals(":1", client.ask("LPUSH {k}list x"));
         loop.turn();

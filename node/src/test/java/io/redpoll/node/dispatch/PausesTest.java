@@ -4,6 +4,7 @@ import static io.redpoll.node.command.Command.reads;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class PausesTest {
     private final Slab slab = new Slab(1L << 34);
     private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
-    private final DispatchContext dispatch = DispatchContexts.standalone(keyspace, slab);
+    private final TestDispatch dispatch = TestDispatch.standalone(keyspace, slab);
     private final LongCommands.Running unrelated = dispatch.longCommands().begin(false);
 
     @AfterEach

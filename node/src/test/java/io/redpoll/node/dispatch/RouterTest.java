@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.command.CommandTable;
@@ -24,9 +25,9 @@ class RouterTest {
         var keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
         try {
             var journal = new Journal(JournalConfig.defaults(Path.of(".")));
-            var dispatch = DispatchContexts.of(state, keyspace, journal, slab, Clock.SYSTEM);
+            var dispatch = new TestDispatch(state, keyspace, journal, slab, Clock.SYSTEM);
             dispatch.commands(CommandTable.of(new StringCommands(() -> 512L << 20)));
-            try (var _ = new InternalClient(dispatch)) {
+            try (var _ = dispatch.internalClients().open()) {
                 var old = new WeakReference<>(state.slots());
 
                 state.slots(SlotMap.none(TwoNodes.SELF));

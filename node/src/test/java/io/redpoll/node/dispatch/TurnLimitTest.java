@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class TurnLimitTest {
     private final Slab slab = new Slab(1L << 34);
     private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
-    private final DispatchContext dispatch = DispatchContexts.standalone(keyspace, slab);
+    private final TestDispatch dispatch = TestDispatch.standalone(keyspace, slab);
     private final ManualLoop loop = new ManualLoop();
 
     @AfterEach

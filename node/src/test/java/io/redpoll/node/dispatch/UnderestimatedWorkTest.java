@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.Unpooled;
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.command.AwaitedKeys;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -34,7 +35,6 @@ import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.persistence.DumpCommands;
-import io.redpoll.node.replay.Applier;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Snapshot;
@@ -67,7 +67,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class UnderestimatedWorkTest {
     private final Slab slab = new Slab(1L << 34);
     private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
-    private final DispatchContext dispatch = DispatchContexts.standalone(keyspace, slab);
+    private final TestDispatch dispatch = TestDispatch.standalone(keyspace, slab);
     private final ManualLoop loop = new ManualLoop();
 
     /// For each call of SLOW and each value of a snapshot, whether other threads knew at its end that they must not
@@ -100,7 +100,7 @@ class UnderestimatedWorkTest {
 
     @AfterEach
     void close() {
-        dispatch.workers().close();
+        dispatch.close();
         keyspace.close();
     }
 
@@ -138,7 +138,9 @@ class UnderestimatedWorkTest {
             source.close();
         }
 
-        new OffloadedSession(dispatch).run(queued, null, request, 4).release();
+        new OffloadedSession(dispatch.dispatcher())
+                .run(queued, null, request, 4)
+                .release();
 
         request.release();
         assertEquals(length, loop.client(dispatch).ask("STRLEN k"));
@@ -167,7 +169,7 @@ class UnderestimatedWorkTest {
 
     @Test
     void commandOfAMigrationHoldsBackOnlyItsReaders() throws Exception {
-        try (var client = new InternalClient(dispatch)) {
+        try (var client = dispatch.internalClients().open()) {
             client.text().array(3);
             List.of("SLOW", "k", "1000000").forEach(client.text()::bulk);
             client.run(0);
@@ -521,7 +523,7 @@ class UnderestimatedWorkTest {
     }
 
     private void apply(String... commands) {
-        try (var applier = new Applier(dispatch, keyspace)) {
+        try (var applier = dispatch.appliers().forJournal(keyspace)) {
             var record = Slice.of(new String(RespCommands.encode(commands), StandardCharsets.US_ASCII));
             applier.apply(0, record.address(), record.length());
         }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.command.AwaitedKeys;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -21,7 +22,6 @@ import io.redpoll.node.family.StreamReadCommands;
 import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
-import io.redpoll.node.replay.Applier;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Type;
 import io.redpoll.platform.bytes.Slice;
@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WaitingClientsTest {
     private final Slab slab = new Slab(1L << 34);
     private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
-    private final DispatchContext dispatch = DispatchContexts.standalone(keyspace, slab);
+    private final TestDispatch dispatch = TestDispatch.standalone(keyspace, slab);
     private final ManualLoop loop = new ManualLoop();
 
     private final CompletableFuture<Boolean> isServing = new CompletableFuture<>();
@@ -69,7 +69,7 @@ class WaitingClientsTest {
 
     @AfterEach
     void close() {
-        dispatch.workers().close();
+        dispatch.close();
         keyspace.close();
     }
 
@@ -192,7 +192,7 @@ class WaitingClientsTest {
     }
 
     private void apply(String... commands) {
-        try (var applier = new Applier(dispatch, keyspace)) {
+        try (var applier = dispatch.appliers().forJournal(keyspace)) {
             var record = Slice.of(new String(RespCommands.encode(commands), StandardCharsets.US_ASCII));
             applier.apply(0, record.address(), record.length());
         }

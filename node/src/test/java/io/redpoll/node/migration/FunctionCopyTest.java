@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.grpc.stub.StreamObserver;
 import io.redpoll.node.FakePeer;
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
-import io.redpoll.node.dispatch.DispatchContexts;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
@@ -36,11 +36,14 @@ class FunctionCopyTest {
         var channel = PeerChannels.anonymous().to("127.0.0.1", port).build();
         try (var _ = new FakePeer(port, target);
                 var dispatch =
-                        DispatchContexts.of(new ServingState(false, "source"), keyspace, journal, slab, Clock.SYSTEM)) {
+                        new TestDispatch(new ServingState(false, "source"), keyspace, journal, slab, Clock.SYSTEM)) {
             dispatch.commands(CommandTable.of());
 
             var refusal = FunctionCopy.send(
-                    dispatch, channel, ClusterMap.getDefaultInstance(), SlotTransfer.getDefaultInstance());
+                    dispatch.internalClients(),
+                    channel,
+                    ClusterMap.getDefaultInstance(),
+                    SlotTransfer.getDefaultInstance());
 
             assertEquals("no room", refusal);
             assertEquals("cancelled", target.end.get(30, TimeUnit.SECONDS));

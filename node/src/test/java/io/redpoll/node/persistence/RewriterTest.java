@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.config.Config;
@@ -16,8 +17,6 @@ import io.redpoll.node.config.JournalConfigs;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.NodeDirectives;
 import io.redpoll.node.config.SnapshotConfig;
-import io.redpoll.node.dispatch.DispatchContext;
-import io.redpoll.node.dispatch.DispatchContexts;
 import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Frame;
@@ -48,8 +47,8 @@ class RewriterTest {
     private final Config directives = NodeDirectives.read(List.of());
     private final Keyspace keyspace = newKeyspace();
     private final Journal journal = new Journal(config());
-    private final DispatchContext dispatch =
-            DispatchContexts.of(new ServingState(false, "0".repeat(40)), keyspace, journal, slab, () -> nowMs);
+    private final TestDispatch dispatch =
+            new TestDispatch(new ServingState(false, "0".repeat(40)), keyspace, journal, slab, () -> nowMs);
 
     RewriterTest() throws ConfigFileException {
         dispatch.commands(CommandTable.of(new StringCommands(() -> 512L << 20)));
@@ -75,7 +74,11 @@ class RewriterTest {
                 config(),
                 () -> SnapshotConfig.of(directives),
                 disk,
-                dispatch,
+                dispatch.state(),
+                keyspace,
+                journal,
+                () -> nowMs,
+                dispatch.appliers(),
                 this::newKeyspace,
                 fatalErrors::add);
     }
@@ -94,7 +97,15 @@ class RewriterTest {
 
     private void reload(Recovery recovery, SnapshotStarter snapshots) throws IOException {
         try (var rewriter = rewriter(recovery)) {
-            new Reload(dispatch, recovery, rewriter, snapshots, config()::directory).throughAppendOnlyFile();
+            new Reload(
+                            dispatch.state(),
+                            keyspace,
+                            dispatch.appliers(),
+                            recovery,
+                            rewriter,
+                            snapshots,
+                            config()::directory)
+                    .throughAppendOnlyFile();
         }
     }
 

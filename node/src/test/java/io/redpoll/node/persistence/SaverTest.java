@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.config.Config;
@@ -13,13 +14,10 @@ import io.redpoll.node.config.JournalConfigs;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.NodeDirectives;
 import io.redpoll.node.config.SnapshotConfig;
-import io.redpoll.node.dispatch.DispatchContext;
-import io.redpoll.node.dispatch.DispatchContexts;
 import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.journal.MemoryDisk;
 import io.redpoll.node.memory.Slab;
-import io.redpoll.node.replay.Applier;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Await;
@@ -39,7 +37,7 @@ class SaverTest {
     private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, () -> nowMs);
     private final Journal journal = new Journal(JournalConfigs.in("/data").build());
     private final ServingState state = new ServingState(false, "0".repeat(40));
-    private final DispatchContext dispatch = DispatchContexts.of(state, keyspace, journal, slab, () -> nowMs);
+    private final TestDispatch dispatch = new TestDispatch(state, keyspace, journal, slab, () -> nowMs);
     private final Saver saver = new Saver(
             () -> SnapshotConfig.of(directives),
             () -> EvictionPolicy.NOEVICTION,
@@ -90,7 +88,7 @@ class SaverTest {
     }
 
     private void write() {
-        try (var applier = new Applier(dispatch, keyspace)) {
+        try (var applier = dispatch.appliers().forJournal(keyspace)) {
             var record = Slice.of("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n");
             applier.apply(0, record.address(), record.length());
         }

@@ -1,6 +1,7 @@
 package io.redpoll.node.replication;
 
 import io.grpc.ManagedChannel;
+import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ClusterCommands;
 import io.redpoll.node.cluster.NodeAnnouncement;
 import io.redpoll.node.cluster.ServingState;
@@ -16,7 +17,6 @@ import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.config.SnapshotConfig;
 import io.redpoll.node.config.StrictConfig;
-import io.redpoll.node.dispatch.DispatchContexts;
 import io.redpoll.node.dispatch.Expirer;
 import io.redpoll.node.dispatch.TransactionCommands;
 import io.redpoll.node.family.BlockingListCommands;
@@ -127,13 +127,17 @@ final class TestNode implements AutoCloseable {
             var disk = Disk.system();
             var identity = NodeIdentity.open(directory, disk, new SecureRandom());
             state = new ServingState(ClusterConfig.of(config).isEnabled(), identity.nodeId());
-            var dispatch = DispatchContexts.of(state, keyspace, journal, slab, clock);
+            var dispatch = new TestDispatch(state, keyspace, journal, slab, clock);
             recovery = new Recovery(
                     () -> "",
                     journalConfig,
                     () -> SnapshotConfig.of(config),
                     disk,
-                    dispatch,
+                    dispatch.state(),
+                    keyspace,
+                    journal,
+                    clock,
+                    dispatch.appliers(),
                     () -> new Keyspace(keyspaceConfig, slab, clock),
                     Throwable::printStackTrace);
             var cuts = new SnapshotStarter(keyspace, journal.file());
@@ -146,7 +150,7 @@ final class TestNode implements AutoCloseable {
                     cuts,
                     clock,
                     MonotonicClock.SYSTEM);
-            expirer = new Expirer(dispatch, MonotonicClock.SYSTEM);
+            expirer = dispatch.newExpirer(MonotonicClock.SYSTEM);
             var saver = new Saver(
                     () -> SnapshotConfig.of(config),
                     keyspaceConfig::policy,
@@ -163,7 +167,24 @@ final class TestNode implements AutoCloseable {
                     identity,
                     new ShardMember.Address("127.0.0.1", port, port),
                     peers,
-                    new LocalData(dispatch, expirer, cuts, recovery, rewriter, saver, MonotonicClock.SYSTEM),
+                    new LocalData(
+                            state,
+                            keyspace,
+                            journal,
+                            clock,
+                            dispatch::table,
+                            dispatch.dispatchers(),
+                            dispatch.appliers(),
+                            dispatch.observers(),
+                            dispatch.keyWaits(),
+                            dispatch.pauses(),
+                            dispatch.evictions(),
+                            expirer,
+                            cuts,
+                            recovery,
+                            rewriter,
+                            saver,
+                            MonotonicClock.SYSTEM),
                     sessions,
                     () -> ReplicationConfig.of(config),
                     directory,
@@ -189,7 +210,15 @@ final class TestNode implements AutoCloseable {
                     new ClusterCommands(
                             state, NodeAnnouncement.of(config, identity.nodeId(), directory), keyspace, journal::end),
                     new CommandCommands(dispatch::table),
-                    new MigrateCommands(new KeyMigrator(dispatch, peers, new TlsContext(), timer), state::masterPeriod),
+                    new MigrateCommands(
+                            new KeyMigrator(
+                                    state,
+                                    dispatch.keysInTransit(),
+                                    dispatch.internalClients(),
+                                    peers,
+                                    new TlsContext(),
+                                    timer),
+                            state::masterPeriod),
                     new DumpCommands(() -> RdbVersion.AUTO),
                     new SyncCommands(member),
                     new UpgradeCommands(peerServer, new PeerRights(kind, users, dispatch::table)),

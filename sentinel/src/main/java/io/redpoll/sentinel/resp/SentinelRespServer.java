@@ -125,7 +125,7 @@ public final class SentinelRespServer implements AutoCloseable {
                         this::listeners,
                         config.process().supervised(),
                         directives.file()),
-                new ClientsSection(sessions, limits, null),
+                new ClientsSection(sessions, limits, null, null),
                 new StatsSection(new Counters(), sessions, accounts.log(), channels),
                 new CpuSection(),
                 new SentinelSection(plane, scripts, hosts)));

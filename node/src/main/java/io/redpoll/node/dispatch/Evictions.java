@@ -1,0 +1,57 @@
+package io.redpoll.node.dispatch;
+
+import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.metrics.LatencyEvents;
+import io.redpoll.node.store.Access;
+import io.redpoll.node.store.Keyspace;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BooleanSupplier;
+
+/// Evicts keys while this node may change data, and lets a thread that stops writes wait for that. Safe for any thread.
+public final class Evictions {
+    private final ServingState state;
+    private final Keyspace keyspace;
+    private final LatencyEvents latency;
+    private final ReentrantReadWriteLock evicting = new ReentrantReadWriteLock();
+
+    public Evictions(ServingState state, Keyspace keyspace, LatencyEvents latency) {
+        this.state = state;
+        this.keyspace = keyspace;
+        this.latency = latency;
+    }
+
+    /// Evicts keys to free memory for a write. Evicts nothing if this node may not change data, because the write then
+    /// fails anyway.
+    ///
+    /// @return false if memory is still short
+    boolean makeRoom(Access access) {
+        return makeRoom(() -> keyspace.evict(access));
+    }
+
+    /// Like [#makeRoom(Access)], but not for a write: called after the limit was lowered.
+    boolean trim(Access access) {
+        return makeRoom(() -> keyspace.evictExactly(access));
+    }
+
+    private boolean makeRoom(BooleanSupplier eviction) {
+        evicting.readLock().lock();
+        try {
+            if (state.is(ServingState.REPLICA | ServingState.STANDS_STILL | ServingState.DISK_FULL)) {
+                return true;
+            }
+            long beganNs = System.nanoTime();
+            boolean enough = eviction.getAsBoolean();
+            latency.took("eviction-cycle", System.nanoTime() - beganNs);
+            return enough;
+        } finally {
+            evicting.readLock().unlock();
+        }
+    }
+
+    /// Waits for all evictions in progress. Call this after setting a restriction, which prevents new evictions.
+    @SuppressWarnings("LockNotBeforeTry") // only waits for the current holder
+    public void awaitAll() {
+        evicting.writeLock().lock();
+        evicting.writeLock().unlock();
+    }
+}
