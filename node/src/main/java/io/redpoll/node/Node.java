@@ -72,16 +72,9 @@ import io.redpoll.node.pubsub.TrackingCommands;
 import io.redpoll.node.replication.BackupService;
 import io.redpoll.node.replication.FullDiskFailover;
 import io.redpoll.node.replication.LocalData;
-import io.redpoll.node.replication.ReplicaBroadcast;
-import io.redpoll.node.replication.ReplicationCommands;
-import io.redpoll.node.replication.ReplicationGrpcService;
-import io.redpoll.node.replication.ReplicationSection;
-import io.redpoll.node.replication.ResetCommands;
 import io.redpoll.node.replication.ShardMember;
-import io.redpoll.node.replication.ShardService;
 import io.redpoll.node.replication.ShutdownCatchUp;
 import io.redpoll.node.replication.ShutdownFailover;
-import io.redpoll.node.replication.SyncCommands;
 import io.redpoll.node.replication.WatchingSentinels;
 import io.redpoll.node.security.AclCommands;
 import io.redpoll.node.security.PeerRights;
@@ -278,6 +271,7 @@ public final class Node implements AutoCloseable {
                 identity,
                 new ShardMember.Address(announced.getHost(), announced.getPort(), announced.getPeerPort()),
                 peers,
+                tls,
                 new LocalData(
                         state,
                         keyspace,
@@ -302,11 +296,10 @@ public final class Node implements AutoCloseable {
                 disk,
                 random,
                 timer,
+                sentinels,
                 () -> state.slots().shardOfNode(identity.nodeId()) != null || !sentinels.isEmpty());
-        member.tls(tls);
         member.onRoleSaved(master -> Thread.startVirtualThread(() -> ReplicationConfig.note(config, master)));
         config.afterRewrite(_ -> member.configurationRewritten(ReplicationConfig.isMasterSetOutsideFile(config)));
-        member.sentinels(sentinels);
         member.requireLease(config.follow(now -> ClusterConfig.of(now).nodeTimeoutMs() > 0, member::requireLease));
         migrations = new KeyMigrator(state, dispatch.keysInTransit, dispatch.internalClients, peers, tls, timer);
         config.follow(ReplicationConfig::of, next -> member.reassess());
@@ -344,8 +337,8 @@ public final class Node implements AutoCloseable {
                 keyspace.locks(),
                 this);
         health = new NodeHealth(state, member, shutdown, loops);
-        var replicaBroadcast = new ReplicaBroadcast(member);
-        member.onSaid(said -> BusService.takeOfMaster(channels, said, replicaBroadcast::passOn));
+        var replicaBroadcast = member.broadcast();
+        member.onPublication(message -> BusService.takeOfMaster(channels, message, replicaBroadcast::passOn));
         var greeting = new NodeHelloInfo(
                 ServerConfig.dialect(config),
                 state,
@@ -395,7 +388,7 @@ public final class Node implements AutoCloseable {
                         memory, keyspaceConfig, scripting.cache(), scripting.functions(), keyspace, defragmenter),
                 persistence.section(),
                 stats,
-                new ReplicationSection(member, () -> JournalDirectives.of(config)),
+                member.infoSection(() -> JournalDirectives.of(config)),
                 new TlsSection(tls, clock),
                 new CpuSection(),
                 new ModulesSection(),
@@ -454,14 +447,11 @@ public final class Node implements AutoCloseable {
                         expirer,
                         persistence.reload()),
                 new ConfigCommands(config, counters::reset),
-                new MigrateCommands(migrations, state::masterPeriod),
-                new SyncCommands(member),
-                new ResetCommands(member, control, cluster == null ? otherKeys -> null : cluster::deleteOldCopies),
-                new ReplicationCommands(
-                        member,
-                        master -> ReplicationConfig.note(config, () -> master),
-                        Thread::startVirtualThread,
-                        () -> !sentinels.isEmpty())));
+                new MigrateCommands(migrations, state::masterPeriod)));
+        families.addAll(member.commands(
+                master -> ReplicationConfig.note(config, () -> master),
+                control,
+                cluster == null ? otherKeys -> null : cluster::deleteOldCopies));
         families.addAll(persistence.commands());
         families.addAll(scripting.commands());
         if (cluster != null) {
@@ -586,15 +576,11 @@ public final class Node implements AutoCloseable {
     }
 
     private List<BindableService> peerServices() {
-        var services = new ArrayList<BindableService>(List.of(
-                new ShardService(
-                        member,
-                        this::take,
-                        sentinels,
-                        cluster == null ? null : cluster.slotOwnership(),
-                        cluster == null ? null : cluster.control()),
-                new ReplicationGrpcService(member),
-                new BackupService(member)));
+        var services = new ArrayList<BindableService>(member.services(
+                this::take,
+                cluster == null ? null : cluster.slotOwnership(),
+                cluster == null ? null : cluster.control()));
+        services.add(new BackupService(member));
         if (cluster != null) {
             services.add(new BusService(channels));
             services.add(cluster.slotReceiver());

@@ -20,6 +20,7 @@ import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.shard.JournalGate;
 import io.redpoll.node.shard.Lease;
 import io.redpoll.node.shard.Master;
+import io.redpoll.node.shard.MasterState;
 import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.node.shard.Quorum;
 import io.redpoll.node.shard.ReplicationChain;
@@ -59,7 +60,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The process of a node: the classes of `node.shard`, a simple dataset instead of the keyspace,
 /// and steps instead of threads.
-final class SimulatedNode implements ShardRole.Node, Feed.Node, FeedReceiver.Node {
+final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.Node {
     private static final Path DIRECTORY = Path.of("/data");
     private static final JournalConfig CONFIG = new JournalConfig(
             true,
@@ -136,7 +137,7 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, FeedReceiver.Nod
         gate = new StrictGate(journal, quorum, new JournalGate(journal, () -> false), agreement, state, gateClock);
         lease = new Lease(machine);
 
-        role = new ShardRole(this, identity, self, journal, state, agreement, lease, random);
+        role = new ShardRole(this, new MasterState(), identity, self, journal, state, agreement, lease, random);
         assignment = new ShardAssignment(role, this);
 
         quorum.voters(nodeId -> assignment.isVoter(state.slots(), nodeId) && agreement.isCounted(nodeId));
@@ -303,13 +304,15 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, FeedReceiver.Nod
     }
 
     @Override
-    public void follow(Master master) {
-        if (link != null && link.master().isAt(master)) {
-            return;
-        }
-        if (role.isMaster()) {
-            role.stepDown("this node is to follow " + master);
-        }
+    public void masterAssigned(Master master) {}
+
+    @Override
+    public boolean tryKeepLink(Master master) {
+        return link != null && link.master().isAt(master);
+    }
+
+    @Override
+    public void startFollowing(Master master) {
         stopFollowing();
         state.restrict(ServingState.REPLICA);
         var transport = new Connection.Dialer(this);

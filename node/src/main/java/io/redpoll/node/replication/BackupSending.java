@@ -140,12 +140,11 @@ final class BackupSending implements StreamObserver<BackupRequest> {
             fail(NOT_MASTER);
             return;
         }
-        var status = member.status();
         down.onNext(BackupReply.newBuilder()
                 .setCut(CutMade.newBuilder()
-                        .setShardId(status.getShardId())
-                        .setNodeId(status.getNodeId())
-                        .setPosition(status.getPosition())
+                        .setShardId(member.shardId())
+                        .setNodeId(member.nodeId())
+                        .setPosition(member.data().position())
                         .setTimeMs(member.data().clock().nowMs())
                         .setKeys(member.data().keys()))
                 .build());

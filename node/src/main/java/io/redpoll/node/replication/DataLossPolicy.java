@@ -3,6 +3,7 @@ package io.redpoll.node.replication;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.ReplicationConfig.OnDataLoss;
+import io.redpoll.node.shard.EpochTables;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.MasterCheck;
 import io.redpoll.proto.error.ErrorText;
@@ -91,7 +92,7 @@ final class DataLossPolicy {
         long keys = data.keys();
         var position = data.position();
         boolean isCopyOfRedis =
-                MasterCheck.coordinatorOf(data.journal().epochs()).endsWith(RedisMasters.FROM_REDIS);
+                MasterCheck.coordinatorOf(data.journal().epochs()).endsWith(EpochTables.FROM_REDIS);
         if (keys == 0 || isCopyOfRedis || position.equals(savedAt)) {
             return false;
         }

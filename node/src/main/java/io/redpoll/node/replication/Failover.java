@@ -7,6 +7,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.node.cluster.NodeAnnouncement;
 import io.redpoll.node.shard.Master;
+import io.redpoll.node.shard.NodeIdentity;
+import io.redpoll.node.shard.ShardRole;
+import io.redpoll.node.shard.StrictGate;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerErrors;
@@ -31,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class Failover {
     private static final Logger LOG = Logger.getLogger(Failover.class.getName());
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long PAUSE_MS_MAX = TimeUnit.DAYS.toMillis(1);
     private static final long CALL_SECONDS = 5;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final String ABORTED = "FAILOVER was aborted: no replica was promoted";
@@ -55,7 +59,14 @@ final class Failover {
     /// @param timeoutMs how long writes may be paused; 0 for no limit
     record FailoverOptions(@Nullable GrpcReplica target, boolean isForced, long timeoutMs) {}
 
-    private final ShardMember member;
+    private final ShardRole role;
+    private final NodeIdentity identity;
+    private final Master self;
+    private final LocalData data;
+    private final Feeds feeds;
+    private final MasterLinks links;
+    private final StrictGate gate;
+    private final HandOver handOver;
     private final PeerChannels peers;
     private volatile State state = State.NO_FAILOVER;
     private volatile boolean aborted;
@@ -63,8 +74,25 @@ final class Failover {
     @GuardedBy("this")
     private Context.CancellableContext lastRedirection = Context.ROOT.withCancellation();
 
-    Failover(ShardMember member, PeerChannels peers) {
-        this.member = member;
+    /// @param self the address under which other nodes would follow this node
+    Failover(
+            ShardRole role,
+            NodeIdentity identity,
+            Master self,
+            LocalData data,
+            Feeds feeds,
+            MasterLinks links,
+            StrictGate gate,
+            HandOver handOver,
+            PeerChannels peers) {
+        this.role = role;
+        this.identity = identity;
+        this.self = self;
+        this.data = data;
+        this.feeds = feeds;
+        this.links = links;
+        this.gate = gate;
+        this.handOver = handOver;
         this.peers = peers;
     }
 
@@ -100,14 +128,14 @@ final class Failover {
         try {
             var successor = awaitSuccessor(wanted);
             if (successor == null) {
-                member.resumeWrites();
+                handOver.resumeWrites();
                 return;
             }
             state = State.IN_PROGRESS;
-            handOver(successor);
+            promote(successor);
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.SEVERE, "The failover failed", e);
-            member.resumeWrites();
+            handOver.resumeWrites();
         } finally {
             state = State.NO_FAILOVER;
         }
@@ -115,16 +143,16 @@ final class Failover {
 
     /// Pauses writes, and waits for a replica that has all of them; null after the timeout or a cancellation.
     private @Nullable GrpcReplica awaitSuccessor(FailoverOptions wanted) {
-        long began = member.data().time().nowNs();
+        long began = data.time().nowNs();
         long limitNs = wanted.timeoutMs() == 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(wanted.timeoutMs());
-        BooleanSupplier isOverdue = () -> member.data().time().nowNs() - began >= limitNs;
-        if (!member.pauseWritesForFailover(() -> aborted || isOverdue.getAsBoolean())) {
+        BooleanSupplier isOverdue = () -> data.time().nowNs() - began >= limitNs;
+        if (!handOver.pauseWrites(PAUSE_MS_MAX, () -> aborted || isOverdue.getAsBoolean())) {
             LOG.log(Level.WARNING, "FAILOVER: cancelled while it waited for a slow command");
             return null;
         }
-        long position = member.data().journal().end();
-        while (!aborted && member.isMaster()) {
-            for (var feed : member.feeds().nodes()) {
+        long position = data.journal().end();
+        while (!aborted && role.isMaster()) {
+            for (var feed : feeds.nodes()) {
                 boolean isWanted = wanted.target() == null
                         || feed.nodeId().equals(wanted.target().nodeId());
                 if (isWanted && feed.isOnline() && end(feed) >= position) {
@@ -142,7 +170,7 @@ final class Failover {
                 LOG.log(Level.WARNING, "FAILOVER: cancelled, because no replica has received all writes in time");
                 return null;
             }
-            member.data().time().parkNs(this, LOOK_NS);
+            data.time().parkNs(this, LOOK_NS);
         }
         LOG.log(Level.INFO, ABORTED);
         return null;
@@ -151,23 +179,23 @@ final class Failover {
     /// The journal position up to which a replica has the data. In strict mode, only data that would survive a crash of
     /// the replica counts.
     private long end(GrpcReplica replica) {
-        return member.strictConfig().needsDisk() ? replica.durable() : replica.received();
+        return gate.config().needsDisk() ? replica.durable() : replica.received();
     }
 
-    private void handOver(GrpcReplica successor) throws IOException {
-        var shard = member.identity().shardId();
-        long epoch = member.role().nextEpoch();
-        var others = member.feeds().nodes();
+    private void promote(GrpcReplica successor) throws IOException {
+        var shard = identity.shardId();
+        long epoch = role.nextEpoch();
+        var others = feeds.nodes();
         var channel = channelTo(successor);
         try {
             if (!answers(channel)) {
-                member.resumeWrites();
+                handOver.resumeWrites();
                 return;
             }
             var request = TakeOverRequest.newBuilder()
-                    .setMasterId(member.identity().nodeId())
+                    .setMasterId(identity.nodeId())
                     .setEpoch(epoch)
-                    .setCoordinator(member.role().ownCoordinator())
+                    .setCoordinator(role.ownCoordinator())
                     .setOffset(successor.received())
                     .build();
             if (!takeOver(channel, request)) {
@@ -179,7 +207,9 @@ final class Failover {
         }
         // Only by its address, so that a node stays its replica if it hands over in turn without redirecting that node.
         var master = Master.at(successor.host(), successor.port()).withoutReplacing();
-        member.followSuccessor(master);
+        synchronized (role) {
+            role.follow(master);
+        }
         for (var other : others) {
             if (!other.nodeId().equals(successor.nodeId())) {
                 redirectIfUp(other, master, shard, epoch);
@@ -194,7 +224,7 @@ final class Failover {
                 .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
                 .status(StatusRequest.getDefaultInstance());
         while (!reply.isDone() && !aborted) {
-            member.data().time().parkNs(this, LOOK_NS);
+            data.time().parkNs(this, LOOK_NS);
         }
         if (aborted) {
             LOG.log(Level.INFO, ABORTED);
@@ -243,7 +273,7 @@ final class Failover {
                                     + " or for FAILOVER ABORT: {0}",
                             reason);
                 }
-                member.data().time().parkNs(this, RETRY_NS);
+                data.time().parkNs(this, RETRY_NS);
             }
         }
         return false;
@@ -253,20 +283,31 @@ final class Failover {
     /// may have promised. The replica has stopped following, so it is told to follow this node, with retries until
     /// it answers.
     private void becomeMasterAgain(GrpcReplica replica, String shard, long epoch) throws IOException {
-        member.becomeMasterAgain(epoch);
-        var status = member.status();
-        var host = status.getHost().isEmpty()
+        beginNewerEpoch(epoch);
+        var host = self.host().isEmpty()
                 ? NodeAnnouncement.addressTowards(new HostAndPort(replica.host(), replica.port()))
-                : status.getHost();
-        var self = Master.at(host, status.getPeerPort()).withoutReplacing();
+                : self.host();
+        var address = Master.at(host, self.port()).withoutReplacing();
         var redirection = replaceRedirection();
         Thread.ofVirtual().name("follow again").start(redirection.wrap(() -> {
-            while (!redirection.isCancelled()
-                    && member.role().isMaster(epoch)
-                    && !redirect(replica, self, shard, epoch)) {
-                member.data().time().parkNs(this, RETRY_NS);
+            while (!redirection.isCancelled() && role.isMaster(epoch) && !redirect(replica, address, shard, epoch)) {
+                data.time().parkNs(this, RETRY_NS);
             }
         }));
+    }
+
+    /// Begins an epoch that is newer than the one that the replica has
+    /// promised.
+    ///
+    /// This node may no longer be the master when this method is called: a restarted replica may already have
+    /// reconnected and reported the epoch that it promised, which makes this node step down.
+    private void beginNewerEpoch(long epoch) throws IOException {
+        synchronized (role) {
+            if (role.isMaster() || (links.current() == null && identity.promisedEpoch() < epoch)) {
+                feeds.endAll("a failover was not completed");
+                role.becomeMaster(epoch, role.ownCoordinator());
+            }
+        }
     }
 
     /// Cancels the retries after the former failover, so that their threads cannot pile up.

@@ -6,7 +6,6 @@ import io.redpoll.node.shard.Feed;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.MasterCheck;
 import io.redpoll.node.shard.NodeIdentity;
-import io.redpoll.node.shard.ReplicationChain;
 import io.redpoll.node.shard.ShardRole;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.Ids;
@@ -18,7 +17,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether a replica may replicate from this node, and creates its [GrpcReplica].
@@ -28,48 +26,55 @@ final class FeedAdmission {
 
     private final SequencedSet<NodeEntry> refused = new LinkedHashSet<>();
     private final ShardRole role;
+    private final RoleChanges changes;
+    private final CurrentRole currentRole;
     private final NodeIdentity identity;
-    private final ShardMember.Address self;
+    private final Master self;
     private final LocalData data;
     private final Feeds feeds;
-    private final Supplier<@Nullable MasterLink> link;
     private final BooleanSupplier hasSentinels;
-    private final Runnable onAck;
 
-    /// @param link the link to the master of this node
+    /// @param self the id and address under which replicas follow this node
     /// @param hasSentinels whether any sentinel watches this node
-    /// @param onAck run when a replica has acknowledged something
     FeedAdmission(
             ShardRole role,
+            RoleChanges changes,
+            CurrentRole currentRole,
             NodeIdentity identity,
-            ShardMember.Address self,
+            Master self,
             LocalData data,
             Feeds feeds,
-            Supplier<@Nullable MasterLink> link,
-            BooleanSupplier hasSentinels,
-            Runnable onAck) {
+            BooleanSupplier hasSentinels) {
         this.role = role;
+        this.changes = changes;
+        this.currentRole = currentRole;
         this.identity = identity;
         this.self = self;
         this.data = data;
         this.feeds = feeds;
-        this.link = link;
         this.hasSentinels = hasSentinels;
-        this.onAck = onAck;
     }
 
-    /// Returns the reason why a replica is refused; null if it is accepted.
+    /// Only a node of the cluster may make its master step down, or acknowledge writes as one of its replicas.
+    boolean claimsMembership(Hello hello) {
+        var state = data.state();
+        return state.isClusterEnabled() && (role.isNewer(hello) || state.slots().node(hello.getNodeId()) != null);
+    }
+
+    /// Returns the reason why a replica is refused; null if it is accepted. A master steps down first if the
+    /// replica reports a newer epoch, or has writes that the master has lost.
     ///
     /// @param host the replica's address
     @Nullable
-    Refusal objection(Hello hello, String host) {
+    Refusal admit(Hello hello, String host) {
+        changes.replicaConnects(hello);
         if (hello.getNodeId().equals(identity.nodeId())) {
             return refusal("it has the ID of this node: each node needs a directory of its own (dir)");
         }
         if (isFull()) {
             return refusal(Feeds.TOO_MANY);
         }
-        var following = link.get();
+        var following = currentRole.masterLink();
         if (!role.isMaster() && following instanceof GrpcLink && !mayFollowReplica(hello)) {
             var master = following.master();
             return refusal("not the master: following " + master).toBuilder()
@@ -77,7 +82,7 @@ final class FeedAdmission {
                     .setMasterPort(master.port())
                     .build();
         }
-        if (upstream() != null) {
+        if (currentRole.upstream() != null) {
             return null;
         }
         noteRefused(hello, host);
@@ -129,16 +134,6 @@ final class FeedAdmission {
         return isCircle ? MasterCheck.CIRCLE : "it is a replica and not connected to its own master " + master;
     }
 
-    /// The source of the journal that replicas get from this node; null if this node cannot serve replicas now.
-    @Nullable
-    ReplicationChain upstream() {
-        if (role.isMaster()) {
-            return new ReplicationChain(role.masterEpoch(), List.of());
-        }
-        var following = link.get();
-        return following == null ? null : following.upstream();
-    }
-
     Refusal refusal(String reason) {
         return Refusal.newBuilder()
                 .setPromisedEpoch(identity.promisedEpoch())
@@ -147,21 +142,18 @@ final class FeedAdmission {
     }
 
     /// Registers a replica, which the caller then starts; null if this node has just stepped down or become full.
-    /// The caller holds the lock of the role.
     @Nullable
     GrpcReplica feed(
             Hello hello, String host, ServerCallStreamObserver<MasterMessage> down, SingleThreadEventLoop loop) {
-        var upstream = upstream();
-        if (upstream == null || isFull()) {
-            return null;
+        synchronized (role) {
+            var upstream = currentRole.upstream();
+            if (upstream == null || isFull()) {
+                return null;
+            }
+            var term = new Feed.Term(self, identity.shardId(), identity.replacedShardId(), upstream);
+            var feed = new GrpcReplica(data, feeds, term, hello, host, down, loop, currentRole::upstream);
+            feeds.add(feed);
+            return feed;
         }
-        var term = new Feed.Term(
-                Master.node(identity.nodeId(), self.host(), self.peerPort()),
-                identity.shardId(),
-                identity.replacedShardId(),
-                upstream);
-        var feed = new GrpcReplica(data, feeds, term, hello, host, down, loop, onAck);
-        feeds.add(feed);
-        return feed;
     }
 }

@@ -1,15 +1,12 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.shard.Quorum;
-import io.redpoll.node.shard.ReplicationChain;
 import io.redpoll.platform.process.HeapBudget;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// All replicas of this node: Redpoll nodes, and replicas that use Redis's protocol. Safe for any thread.
 public final class Feeds {
@@ -25,14 +22,13 @@ public final class Feeds {
 
     private final List<Replica> feeds = new CopyOnWriteArrayList<>();
     private final Quorum quorum = new Quorum();
+    private final List<AcknowledgementListener> listeners = new CopyOnWriteArrayList<>();
     private final LongAdder fullSyncs = new LongAdder();
     private final LongAdder partialSyncs = new LongAdder();
     private final LongAdder refusedPartialSyncs = new LongAdder();
     private final LongAdder droppedMessages = new LongAdder();
     private final LongAccumulator receivedByFormer = new LongAccumulator(Math::max, 0);
     private volatile int partBytes = PART_BYTES;
-
-    private volatile Supplier<@Nullable ReplicationChain> upstream = () -> null;
 
     /// The most bytes of data in one message to a replica.
     int partBytes() {
@@ -49,13 +45,23 @@ public final class Feeds {
         return quorum;
     }
 
-    void add(GrpcReplica feed) {
-        quorum.add(feed.feed());
-        feeds.add(feed);
+    /// Adds a listener. Listeners are called in the order in which they were added.
+    void onAcknowledgement(AcknowledgementListener listener) {
+        listeners.add(listener);
     }
 
-    void add(RespReplica replica) {
-        feeds.add(replica);
+    /// Called by a replica's connection after each acknowledgement.
+    void acknowledged() {
+        for (var listener : listeners) {
+            listener.replicaAcknowledged();
+        }
+    }
+
+    void add(Replica feed) {
+        if (feed instanceof GrpcReplica node) {
+            quorum.add(node.feed());
+        }
+        feeds.add(feed);
     }
 
     void remove(Replica feed) {
@@ -193,17 +199,6 @@ public final class Feeds {
             }
         }
         return count;
-    }
-
-    /// Sets the function that returns the source of the journal; it returns null while this node has no master to
-    /// replicate from.
-    void upstream(Supplier<@Nullable ReplicationChain> source) {
-        upstream = source;
-    }
-
-    @Nullable
-    ReplicationChain upstream() {
-        return upstream.get();
     }
 
     /// How many connected replicas have sent something within this many seconds. As in Redis, fractions of a

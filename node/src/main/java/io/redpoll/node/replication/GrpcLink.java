@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Everything runs on one event loop, which also reads the connections and serves no others. So it may block, and the
 /// master then waits. Other threads only start and stop the link and read its state for INFO. The event loop never
-/// takes a lock that [ShardMember] holds while it waits in [#stop()].
+/// takes a lock that its caller holds while it waits in [#stop()].
 final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     private static final long TICK_MS = 1_000;
     private static final long BROADCAST_RETRY_MS = 1;

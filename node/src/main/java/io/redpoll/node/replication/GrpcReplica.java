@@ -16,6 +16,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
     private final String host;
     private final ServerCallStreamObserver<MasterMessage> down;
     private final SingleThreadEventLoop loop;
-    private final Runnable onAck;
+    private final Supplier<@Nullable ReplicationChain> upstream;
     private final Feed feed;
     private final Thread thread;
     private final Outbox publications;
@@ -65,7 +66,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
 
     /// @param host address of the replica: the one that it announces, otherwise that of the connection
     /// @param loop the event loop of the connection
-    /// @param onAck run by the event loop after each acknowledgement
+    /// @param upstream the source of this node's journal; null while it is a replica that has lost its master
     GrpcReplica(
             LocalData data,
             Feeds feeds,
@@ -74,14 +75,14 @@ final class GrpcReplica implements Replica, Feed.Transport {
             String host,
             ServerCallStreamObserver<MasterMessage> down,
             SingleThreadEventLoop loop,
-            Runnable onAck) {
+            Supplier<@Nullable ReplicationChain> upstream) {
         this.data = data;
         this.feeds = feeds;
         this.hello = hello;
         this.host = host;
         this.down = down;
         this.loop = loop;
-        this.onAck = onAck;
+        this.upstream = upstream;
         this.dueAtNs = data.time().nowNs();
         this.publications = new Outbox(feeds.droppedMessages());
         var limits = new Feed.Limits(feeds.partBytes(), HEARTBEAT_NS);
@@ -161,12 +162,12 @@ final class GrpcReplica implements Replica, Feed.Transport {
 
     void acknowledged(Ack ack) {
         feed.acknowledged(ack);
-        onAck.run();
+        feeds.acknowledged();
     }
 
     /// Queues a published message for the replica. Its order relative to the journal is not defined. Never blocks;
     /// safe for any thread.
-    void say(Publication publication) {
+    void publish(Publication publication) {
         if (!isOnline()) {
             return;
         }
@@ -344,7 +345,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
 
         @Override
         public @Nullable ReplicationChain upstream() {
-            return feeds.upstream();
+            return upstream.get();
         }
     }
 }

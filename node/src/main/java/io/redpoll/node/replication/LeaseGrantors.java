@@ -3,19 +3,15 @@ package io.redpoll.node.replication;
 import io.redpoll.node.shard.WriteLease;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.LongConsumer;
 
 /// Connects the [WriteLease] to this node's replicas and sentinels. Safe for any thread.
 final class LeaseGrantors implements WriteLease.Grantors {
     private final Feeds feeds;
-    private volatile LongConsumer sentinels = _ -> {};
+    private final WatchingSentinels sentinels;
 
-    LeaseGrantors(Feeds feeds) {
+    LeaseGrantors(Feeds feeds, WatchingSentinels sentinels) {
         this.feeds = feeds;
-    }
-
-    void sentinels(WatchingSentinels watching) {
-        sentinels = watching::askForLease;
+        this.sentinels = sentinels;
     }
 
     @Override
@@ -36,6 +32,6 @@ final class LeaseGrantors implements WriteLease.Grantors {
 
     @Override
     public void askSentinels(long nowNs) {
-        sentinels.accept(nowNs);
+        sentinels.askForLease(nowNs);
     }
 }

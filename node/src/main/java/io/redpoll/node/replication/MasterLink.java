@@ -6,8 +6,8 @@ import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.ReplicationChain;
 import org.jspecify.annotations.Nullable;
 
-/// The link of a replica to its master, over gRPC ([GrpcLink]) or with Redis's protocol ([PsyncLink]).
-sealed interface MasterLink permits GrpcLink, PsyncLink {
+/// The link of a replica to its master, over gRPC ([GrpcLink]) or with Redis's protocol (`PsyncLink`).
+interface MasterLink {
     void start();
 
     /// Stops the link. Returns when nothing more will be applied.

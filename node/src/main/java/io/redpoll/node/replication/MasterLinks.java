@@ -6,6 +6,7 @@ import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.shard.Lease;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.NodeIdentity;
+import io.redpoll.node.shard.ShardRole;
 import io.redpoll.platform.net.EventLoops;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.Publication;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Opens and ends the link of this node to its master; there is one at a time, or none.
 ///
-/// Changed under the lock of [ShardMember], read by any thread.
+/// Changed under the monitor of [ShardRole], read by any thread.
 final class MasterLinks implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(MasterLinks.class.getName());
 
@@ -29,7 +30,7 @@ final class MasterLinks implements AutoCloseable {
 
     private final LocalData data;
     private final NodeIdentity identity;
-    private final ShardMember.Address self;
+    private final Master self;
     private final PeerChannels peers;
     private final Supplier<ReplicationConfig> config;
     private final RedisMasters redisMasters;
@@ -38,7 +39,7 @@ final class MasterLinks implements AutoCloseable {
     private final EventLoopGroup replicaLoop =
             EventLoops.make(1, Thread.ofPlatform().name("follower").daemon().factory());
 
-    private volatile Consumer<Publication> onSaid = said -> {};
+    private volatile Consumer<Publication> onPublication = publication -> {};
     private volatile @Nullable MasterLink current;
     private volatile boolean caughtUp;
     private volatile long stoppedAtNs;
@@ -46,7 +47,7 @@ final class MasterLinks implements AutoCloseable {
     MasterLinks(
             LocalData data,
             NodeIdentity identity,
-            ShardMember.Address self,
+            Master self,
             PeerChannels peers,
             Supplier<ReplicationConfig> config,
             RedisMasters redisMasters,
@@ -64,8 +65,8 @@ final class MasterLinks implements AutoCloseable {
     }
 
     /// Sets the listener for messages that are published on the master.
-    void onSaid(Consumer<Publication> listener) {
-        onSaid = listener;
+    void onPublication(Consumer<Publication> listener) {
+        onPublication = listener;
     }
 
     /// Null while this node follows nobody.
@@ -95,11 +96,11 @@ final class MasterLinks implements AutoCloseable {
         long timeoutMs = TimeUnit.SECONDS.toMillis(config.get().timeoutSeconds());
         var settings = new FeedReceiver.Settings(
                 self.host(),
-                self.peerPort(),
+                self.port(),
                 config.get().priority() == 0,
                 Math.clamp(timeoutMs, SILENCE_MS_MIN, SILENCE_MS_MAX),
                 timeoutMs);
-        var copy = new ReplicaData(data, dataLoss, said -> onSaid.accept(said));
+        var copy = new ReplicaData(data, dataLoss, publication -> onPublication.accept(publication));
         return new GrpcLink(
                 data,
                 copy,
@@ -153,6 +154,11 @@ final class MasterLinks implements AutoCloseable {
         if (following != null) {
             following.durableMoved();
         }
+    }
+
+    /// Closes the client that runs the commands of Redis masters. There must be no current link.
+    void closePsyncClient() {
+        redisMasters.close();
     }
 
     /// Lets the thread that all links share end soon. The links must already be closed.

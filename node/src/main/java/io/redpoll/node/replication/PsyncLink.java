@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 /// from this node.
 ///
 /// One thread does all this; a second one acknowledges the offset once a second. The link never takes a lock that
-/// [ShardMember] holds while it waits in [#stop()].
+/// its caller holds while it waits in [#stop()].
 final class PsyncLink implements MasterLink {
     private static final Logger LOG = Logger.getLogger(PsyncLink.class.getName());
     private static final int PART_BYTES = 64 << 10;
@@ -239,8 +239,7 @@ final class PsyncLink implements MasterLink {
     }
 
     private void introduce(MasterConnection open, ReplicationConfig config) throws IOException {
-        var self = shared.self();
-        open.ask("REPLCONF", "listening-port", Integer.toString(self.port()));
+        open.ask("REPLCONF", "listening-port", Integer.toString(shared.port()));
         if (!config.announceHost().isEmpty()) {
             open.ask("REPLCONF", "ip-address", config.announceHost());
         }

@@ -4,6 +4,7 @@ import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.replay.MasterStreamApplier;
+import io.redpoll.node.shard.EpochTables;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.node.tls.TlsContext;
@@ -25,9 +26,6 @@ import org.jspecify.annotations.Nullable;
 final class RedisMasters implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(RedisMasters.class.getName());
 
-    /// Suffix of the coordinator's name in an epoch whose data comes from a Redis master.
-    static final String FROM_REDIS = "/redis";
-
     private static final int ID_BYTES = 20;
 
     /// A server may claim to be a node, and still refuse UPGRADE. Each new link connects without a pause.
@@ -38,15 +36,15 @@ final class RedisMasters implements AutoCloseable {
 
     private final LocalData data;
     private final NodeIdentity identity;
-    private final ShardMember.Address self;
+    private final int port;
     private final Supplier<ReplicationConfig> config;
+    private final TlsContext tls;
     private final Disk disk;
     private final RandomGenerator random;
     private final Feeds feeds;
     private final BooleanSupplier isMonitoredReplica;
     private final BiConsumer<MasterLink, Master> found;
 
-    private volatile TlsContext tls = new TlsContext();
     private volatile long nextSwitchNs;
     private @Nullable MasterStreamApplier client;
     private long failures;
@@ -61,8 +59,9 @@ final class RedisMasters implements AutoCloseable {
     RedisMasters(
             LocalData data,
             NodeIdentity identity,
-            ShardMember.Address self,
+            int port,
             Supplier<ReplicationConfig> config,
+            TlsContext tls,
             Disk disk,
             RandomGenerator random,
             Feeds feeds,
@@ -70,18 +69,15 @@ final class RedisMasters implements AutoCloseable {
             BiConsumer<MasterLink, Master> found) {
         this.data = data;
         this.identity = identity;
-        this.self = self;
+        this.port = port;
         this.config = config;
+        this.tls = tls;
         this.disk = disk;
         this.random = random;
         this.feeds = feeds;
         this.isMonitoredReplica = isMonitoredReplica;
         this.found = found;
         this.nextSwitchNs = data.time().nowNs();
-    }
-
-    void tls(TlsContext context) {
-        tls = context;
     }
 
     /// Creates a link that resumes where the last link ended, if nothing was written or deleted here since.
@@ -163,7 +159,7 @@ final class RedisMasters implements AutoCloseable {
     ///
     /// @return the name of the epoch's coordinator
     String promise(long epoch) throws IOException {
-        var coordinator = identity.nodeId() + "/" + Long.toHexString(random.nextLong()) + FROM_REDIS;
+        var coordinator = identity.nodeId() + "/" + Long.toHexString(random.nextLong()) + EpochTables.FROM_REDIS;
         if (identity.shardId().isEmpty() || isMonitoredReplica.getAsBoolean()) {
             var id = new byte[ID_BYTES];
             random.nextBytes(id);
@@ -186,8 +182,9 @@ final class RedisMasters implements AutoCloseable {
         return tls;
     }
 
-    ShardMember.Address self() {
-        return self;
+    /// The port on which this node serves clients.
+    int port() {
+        return port;
     }
 
     /// Called after the last link has ended.

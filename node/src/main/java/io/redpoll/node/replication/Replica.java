@@ -3,8 +3,8 @@ package io.redpoll.node.replication;
 import com.google.common.base.Ascii;
 
 /// A replica of this node: another node ([GrpcReplica]), or a Redis server or a tool that uses Redis's protocol
-/// ([RespReplica]). Safe for any thread.
-sealed interface Replica permits GrpcReplica, RespReplica {
+/// (`RespReplica`). Safe for any thread.
+interface Replica {
     /// The state of a replica, as INFO shows it.
     enum Stage {
         WAIT_BGSAVE,

@@ -11,22 +11,22 @@ public final class ReplicaBroadcast implements Broadcast {
     private final Feeds feeds;
     private final RespReplicas respReplicas;
 
-    public ReplicaBroadcast(ShardMember member) {
-        this.feeds = member.feeds();
-        this.respReplicas = member.respReplicas();
+    ReplicaBroadcast(Feeds feeds, RespReplicas respReplicas) {
+        this.feeds = feeds;
+        this.respReplicas = respReplicas;
     }
 
     @Override
     public void published(Slice channel, Slice message) {
-        say(channel, message, false);
+        publish(channel, message, false);
     }
 
     @Override
     public void publishedInShard(Slice channel, Slice message) {
-        say(channel, message, true);
+        publish(channel, message, true);
     }
 
-    private void say(Slice channel, Slice message, boolean sharded) {
+    private void publish(Slice channel, Slice message, boolean sharded) {
         if (feeds.isEmpty()) {
             return;
         }
@@ -39,6 +39,6 @@ public final class ReplicaBroadcast implements Broadcast {
             return;
         }
         respReplicas.published(publication);
-        feeds.nodes().forEach(feed -> feed.say(publication));
+        feeds.nodes().forEach(feed -> feed.publish(publication));
     }
 }

@@ -9,27 +9,28 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// The sessions that are blocked in WAIT or WAITAOF. No thread blocks: the thread that receives an acknowledgement
 /// resumes the sessions that now have enough acknowledgements.
-public final class ReplicaWaits {
+final class ReplicaWaits implements AcknowledgementListener {
     private final Feeds feeds;
-    private final LongConsumer asking;
+    private final RespReplicas respReplicas;
+    private final LocalData data;
     private final Journal journal;
-    private final BooleanSupplier isAppendOnly;
     private final Set<Wait> waits = ConcurrentHashMap.newKeySet();
 
-    /// @param asking requests an acknowledgement from the replicas that otherwise send one only periodically
-    /// @param isAppendOnly whether this node has an append-only file
-    public ReplicaWaits(Feeds feeds, LongConsumer asking, Journal journal, BooleanSupplier isAppendOnly) {
+    ReplicaWaits(Feeds feeds, RespReplicas respReplicas, LocalData data) {
         this.feeds = feeds;
-        this.asking = asking;
-        this.journal = journal;
-        this.isAppendOnly = isAppendOnly;
+        this.respReplicas = respReplicas;
+        this.data = data;
+        this.journal = data.journal();
         journal.file().onDurable(position -> check());
+    }
+
+    @Override
+    public void replicaAcknowledged() {
+        check();
     }
 
     /// Blocks a session whose WAIT cannot be answered at once. Called on the session's event loop.
@@ -48,7 +49,9 @@ public final class ReplicaWaits {
         wait.session.await(wait);
         waits.add(wait);
         if (wait.replicas > 0) {
-            asking.accept(wait.position);
+            // Replicas otherwise acknowledge only periodically.
+            feeds.quorum().askForAcknowledgements(data.time().nowNs());
+            respReplicas.askForAcknowledgements(wait.position);
         }
         if (timeoutMs > 0) {
             wait.timeout = wait.session.connection().schedule(() -> wait.end(null), timeoutMs);
@@ -58,8 +61,8 @@ public final class ReplicaWaits {
         }
     }
 
-    /// Called after an acknowledgement: resumes the sessions whose wait is over.
-    void check() {
+    /// Resumes the sessions whose wait is over.
+    private void check() {
         if (waits.isEmpty()) {
             return;
         }
@@ -111,7 +114,7 @@ public final class ReplicaWaits {
 
         /// Whether `appendonly` was switched off while the session waits for the file.
         private boolean lacksFile() {
-            return local > 0 && !isAppendOnly.getAsBoolean();
+            return local > 0 && !data.recovery().isAppendOnly();
         }
 
         void end(@Nullable CommandException error) {

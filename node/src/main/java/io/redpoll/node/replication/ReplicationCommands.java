@@ -24,8 +24,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -36,20 +34,34 @@ public final class ReplicationCommands implements Family {
     private static final Logger LOG = Logger.getLogger(ReplicationCommands.class.getName());
     private static final int PORT_MAX = 65_535;
 
-    private final ShardMember member;
-    private final Consumer<Optional<HostAndPort>> told;
-    private final Executor background;
-    private final BooleanSupplier isWatched;
+    private final CurrentRole currentRole;
+    private final RoleChanges roleChanges;
+    private final Failover masterFailover;
+    private final LocalData data;
+    private final Feeds feeds;
+    private final ReplicaWaits waits;
+    private final WatchingSentinels sentinels;
+    private final Consumer<Optional<HostAndPort>> onReplicaOf;
 
-    /// @param told called with the master that REPLICAOF named, so that CONFIG GET and CONFIG REWRITE show it
-    /// @param background runs changes of the role, which may wait for the disk
-    /// @param isWatched whether sentinels decide which node is the master
-    public ReplicationCommands(
-            ShardMember member, Consumer<Optional<HostAndPort>> told, Executor background, BooleanSupplier isWatched) {
-        this.member = member;
-        this.told = told;
-        this.background = background;
-        this.isWatched = isWatched;
+    /// @param onReplicaOf called with the master that REPLICAOF named, so that CONFIG GET and CONFIG REWRITE show
+    ///     it
+    ReplicationCommands(
+            CurrentRole currentRole,
+            RoleChanges roleChanges,
+            Failover masterFailover,
+            LocalData data,
+            Feeds feeds,
+            ReplicaWaits waits,
+            WatchingSentinels sentinels,
+            Consumer<Optional<HostAndPort>> onReplicaOf) {
+        this.currentRole = currentRole;
+        this.roleChanges = roleChanges;
+        this.masterFailover = masterFailover;
+        this.data = data;
+        this.feeds = feeds;
+        this.waits = waits;
+        this.sentinels = sentinels;
+        this.onReplicaOf = onReplicaOf;
     }
 
     @Override
@@ -68,10 +80,10 @@ public final class ReplicationCommands implements Family {
     /// Redis's sentinels send it in a transaction: then the reply is sent at once, and the client's next command
     /// waits instead.
     void replicaof(Call call) {
-        if (member.data().state().isClusterEnabled()) {
+        if (data.state().isClusterEnabled()) {
             throw CommandException.REPLICAOF_IN_CLUSTER;
         }
-        if (member.failover().state() != Failover.State.NO_FAILOVER && member.masterLink() == null) {
+        if (masterFailover.state() != Failover.State.NO_FAILOVER && currentRole.masterLink() == null) {
             throw CommandException.error("REPLICAOF not allowed while failing over.");
         }
         if (call.at(1).is("NO") && call.at(2).is("ONE")) {
@@ -99,11 +111,11 @@ public final class ReplicationCommands implements Family {
                 master.map(address -> 2L * address.host().length()).orElse(0L));
         boolean isQueued = session.isQueueing();
         if (isQueued) {
-            told.accept(master); // for a CONFIG REWRITE that follows
+            onReplicaOf.accept(master); // for a CONFIG REWRITE that follows
             session.reply().ok();
         }
-        var changes = RoleChanges.of(session);
-        var change = changes.last.thenApplyAsync(_ -> changeRole(master), background);
+        var changes = PendingChanges.of(session);
+        var change = changes.last.thenApplyAsync(_ -> changeRole(master), Thread::startVirtualThread);
         changes.last = change;
         changes.pendingCount++;
         var _ = change.thenAccept(error -> work.endWithReply(session.connection(), () -> {
@@ -119,11 +131,11 @@ public final class ReplicationCommands implements Family {
     private Optional<String> changeRole(Optional<HostAndPort> master) {
         try {
             if (master.isPresent()) {
-                member.replicaOf(master.get().host(), master.get().port());
+                roleChanges.replicaOf(master.get().host(), master.get().port());
             } else {
-                member.promoteMyself();
+                roleChanges.promoteMyself();
             }
-            told.accept(master);
+            onReplicaOf.accept(master);
             return Optional.empty();
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.SEVERE, "The role of this node cannot be changed", e);
@@ -132,15 +144,15 @@ public final class ReplicationCommands implements Family {
     }
 
     /// A client's wait for its changes of the role. Those of one transaction run in order, and share one wait.
-    private static final class RoleChanges implements Waiting {
+    private static final class PendingChanges implements Waiting {
         CompletableFuture<?> last = CompletableFuture.completedFuture(null);
         int pendingCount;
 
-        static RoleChanges of(Session session) {
-            if (session.waiting() instanceof RoleChanges earlier) {
+        static PendingChanges of(Session session) {
+            if (session.waiting() instanceof PendingChanges earlier) {
                 return earlier;
             }
-            var changes = new RoleChanges();
+            var changes = new PendingChanges();
             session.await(changes);
             return changes;
         }
@@ -157,18 +169,18 @@ public final class ReplicationCommands implements Family {
 
     /// Replies with OK as soon as writes are paused so that the replica can catch up. INFO shows the further progress.
     void failover(Call call) {
-        if (member.data().state().isClusterEnabled()) {
+        if (data.state().isClusterEnabled()) {
             throw CommandException.error("FAILOVER not allowed in cluster mode.");
         }
         if (call.count() == 2 && call.at(1).is("ABORT")) {
-            if (!member.failover().abort()) {
+            if (!masterFailover.abort()) {
                 throw CommandException.error("No failover in progress.");
             }
             call.reply().ok();
             return;
         }
         var wanted = wantedFailover(call);
-        if (!member.failover().begin(wanted)) {
+        if (!masterFailover.begin(wanted)) {
             throw failoverInProgress();
         }
         call.reply().ok();
@@ -198,16 +210,16 @@ public final class ReplicationCommands implements Family {
                 throw CommandException.SYNTAX;
             }
         }
-        if (member.failover().state() != Failover.State.NO_FAILOVER) {
+        if (masterFailover.state() != Failover.State.NO_FAILOVER) {
             throw failoverInProgress();
         }
-        if (!member.isMaster()) {
+        if (!currentRole.isMaster()) {
             throw CommandException.error("FAILOVER is not valid when server is a replica.");
         }
-        if (isWatched.getAsBoolean()) {
+        if (!sentinels.isEmpty()) {
             throw CommandException.error("sentinels watch this node: use SENTINEL FAILOVER there");
         }
-        var replicas = member.feeds().nodes();
+        var replicas = feeds.nodes();
         if (replicas.isEmpty()) {
             throw CommandException.error("FAILOVER requires connected replicas.");
         }
@@ -250,14 +262,14 @@ public final class ReplicationCommands implements Family {
     /// the master, the state of the link, and the position.
     void role(Call call) {
         var reply = call.reply();
-        long offset = member.data().journal().end();
-        if (member.isShownAsMaster()) {
-            var feeds = member.feeds().all().stream().filter(Replica::isOnline).toList();
+        long offset = data.journal().end();
+        if (currentRole.isShownAsMaster()) {
+            var online = feeds.all().stream().filter(Replica::isOnline).toList();
             reply.array(3);
             reply.bulk("master");
             reply.integer(offset);
-            reply.array(feeds.size());
-            for (var feed : feeds) {
+            reply.array(online.size());
+            for (var feed : online) {
                 reply.array(3);
                 reply.bulk(feed.host());
                 reply.bulk(Integer.toString(feed.port()));
@@ -265,9 +277,9 @@ public final class ReplicationCommands implements Family {
             }
             return;
         }
-        var link = member.masterLink();
-        offset = link == null ? offset : link.offset(member.data().journal());
-        var master = member.shownMaster();
+        var link = currentRole.masterLink();
+        offset = link == null ? offset : link.offset(data.journal());
+        var master = currentRole.shownMaster();
         reply.array(5);
         reply.bulk("slave");
         reply.bulk(master.host());
@@ -288,14 +300,14 @@ public final class ReplicationCommands implements Family {
     void waitReplicas(Call call) {
         long replicas = call.longAt(1);
         long timeoutMs = call.timeoutMsAt(2);
-        if (!member.isMaster()) {
+        if (!currentRole.isMaster()) {
             throw CommandException.WAIT_ON_REPLICA;
         }
-        int have = member.feeds().received(written(call));
+        int have = feeds.received(written(call));
         if (have >= replicas || !call.mayWait()) {
             call.reply().integer(have);
         } else {
-            member.waits().await(call.session(), (int) Math.min(Integer.MAX_VALUE, replicas), timeoutMs);
+            waits.await(call.session(), (int) Math.min(Integer.MAX_VALUE, replicas), timeoutMs);
         }
     }
 
@@ -318,22 +330,21 @@ public final class ReplicationCommands implements Family {
             throw CommandException.NOT_POSITIVE;
         }
         long timeoutMs = call.timeoutMsAt(3);
-        if (!member.isMaster()) {
+        if (!currentRole.isMaster()) {
             throw CommandException.WAITAOF_ON_REPLICA;
         }
-        if (local > 0 && !member.data().recovery().isAppendOnly()) {
+        if (local > 0 && !data.recovery().isAppendOnly()) {
             throw CommandException.WAITAOF_WITHOUT_FILE;
         }
         long position = written(call);
-        int here = member.waits().local(position);
-        int there = member.feeds().durable(position);
+        int here = waits.local(position);
+        int there = feeds.durable(position);
         if ((here >= local && there >= replicas) || !call.mayWait()) {
             call.reply().array(2);
             call.reply().integer(here);
             call.reply().integer(there);
         } else {
-            member.waits()
-                    .awaitDurable(call.session(), (int) local, (int) Math.min(Integer.MAX_VALUE, replicas), timeoutMs);
+            waits.awaitDurable(call.session(), (int) local, (int) Math.min(Integer.MAX_VALUE, replicas), timeoutMs);
         }
     }
 

@@ -4,7 +4,9 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.platform.process.HeapBudget;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerConnection;
 import io.redpoll.proto.peer.Right;
@@ -17,11 +19,12 @@ import io.redpoll.proto.rpc.StandbyHeartbeat;
 import io.redpoll.proto.rpc.StandbyRequest;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Accepts the streams of replicas: each gets a [GrpcReplica], or a refusal. Called on the event loop of the
 /// connection.
-public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
+final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
     /// How many bytes gRPC buffers before a feed has to wait: several parts of a large value, so that one part is sent
     /// while the next one is prepared.
     private static final int UNDER_WAY_BYTES = (int) Math.min(1 << 20, HeapBudget.PEERS.bytesMax() / 16);
@@ -32,13 +35,20 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
     /// The limit for a node ID, which appears in INFO and in the log.
     private static final int NAME_LENGTH_MAX = 255;
 
-    private final ShardMember member;
+    private final FeedAdmission admission;
+    private final Feeds feeds;
+    private final Supplier<ReplicationConfig> config;
+    private final MonotonicClock clock;
 
     /// Includes the streams whose feed has ended, as long as they have unsent output.
     private final AtomicInteger streamCount = new AtomicInteger();
 
-    public ReplicationGrpcService(ShardMember member) {
-        this.member = member;
+    ReplicationGrpcService(
+            FeedAdmission admission, Feeds feeds, Supplier<ReplicationConfig> config, MonotonicClock clock) {
+        this.admission = admission;
+        this.feeds = feeds;
+        this.config = config;
+        this.clock = clock;
     }
 
     @Override
@@ -71,9 +81,9 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
 
     /// While the event loop of a stream is blocked, neither side can hear the other, and neither must count as silent.
     private void standIn(String nodeId, ServerCallStreamObserver<StandbyHeartbeat> call) {
-        for (var feed : member.feeds().nodes()) {
+        for (var feed : feeds.nodes()) {
             if (feed.nodeId().equals(nodeId) && feed.stalledNs() > 0 && call.isReady()) {
-                feed.progress().heard(member.data().time().nowNs());
+                feed.progress().heard(clock.nowNs());
                 call.onNext(StandbyHeartbeat.getDefaultInstance());
             }
         }
@@ -123,28 +133,21 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
         private void begin(Hello hello) {
             var host = hello.getHost().isEmpty() ? peer.host() : hello.getHost();
             if (!HostAndPort.isValid(host, hello.getPort()) || hello.getNodeId().length() > NAME_LENGTH_MAX) {
-                refuse(member.refusal("its address is invalid, or its ID is too long"));
+                refuse(admission.refusal("its address is invalid, or its ID is too long"));
                 return;
             }
-            var denial = claimsMembership(hello) ? peer.user().refusal(Right.CLUSTER) : null;
-            var refusal = denial == null ? member.admit(hello, host) : member.refusal(denial);
-            var admitted = refusal == null ? member.feed(hello, host, down, peer.eventLoop()) : null;
+            var denial = admission.claimsMembership(hello) ? peer.user().refusal(Right.CLUSTER) : null;
+            var refusal = denial == null ? admission.admit(hello, host) : admission.refusal(denial);
+            var admitted = refusal == null ? admission.feed(hello, host, down, peer.eventLoop()) : null;
             if (admitted == null) {
-                refuse(refusal == null ? member.refusal("not the master") : refusal);
+                refuse(refusal == null ? admission.refusal("not the master") : refusal);
                 return;
             }
             feed = admitted;
             if (isGone) {
                 gone();
             }
-            admitted.start(member.config().timeoutSeconds());
-        }
-
-        /// Only a node of the cluster may make its master step down, or acknowledge writes as one of its replicas.
-        private boolean claimsMembership(Hello hello) {
-            var state = member.data().state();
-            return state.isClusterEnabled()
-                    && (member.role().isNewer(hello) || state.slots().node(hello.getNodeId()) != null);
+            admitted.start(config.get().timeoutSeconds());
         }
 
         private void refuse(Refusal refusal) {

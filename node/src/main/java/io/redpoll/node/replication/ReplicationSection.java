@@ -2,21 +2,47 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.JournalConfig;
+import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
 import io.redpoll.node.shard.FeedReceiver;
+import io.redpoll.node.shard.NodeIdentity;
+import io.redpoll.node.shard.StrictGate;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /// `# Replication` of INFO, in Redis 7's fields. The master's replication id is the shard's id.
-public final class ReplicationSection implements InfoSection {
+final class ReplicationSection implements InfoSection {
     private static final String NO_ID = "0".repeat(40);
 
-    private final ShardMember member;
+    private final CurrentRole role;
+    private final NodeIdentity identity;
+    private final LocalData data;
+    private final Feeds feeds;
+    private final Failover failover;
+    private final ServingChecks checks;
+    private final StrictGate gate;
+    private final Supplier<ReplicationConfig> replicationConfig;
     private final Supplier<JournalConfig> journalConfig;
 
-    public ReplicationSection(ShardMember member, Supplier<JournalConfig> journalConfig) {
-        this.member = member;
+    ReplicationSection(
+            CurrentRole role,
+            NodeIdentity identity,
+            LocalData data,
+            Feeds feeds,
+            Failover failover,
+            ServingChecks checks,
+            StrictGate gate,
+            Supplier<ReplicationConfig> replicationConfig,
+            Supplier<JournalConfig> journalConfig) {
+        this.role = role;
+        this.identity = identity;
+        this.data = data;
+        this.feeds = feeds;
+        this.failover = failover;
+        this.checks = checks;
+        this.gate = gate;
+        this.replicationConfig = replicationConfig;
         this.journalConfig = journalConfig;
     }
 
@@ -27,7 +53,7 @@ public final class ReplicationSection implements InfoSection {
 
     @Override
     public void write(InfoLines to) {
-        boolean isMaster = member.isShownAsMaster();
+        boolean isMaster = role.isShownAsMaster();
         to.line("role", isMaster ? "master" : "slave");
         if (!isMaster) {
             writeLink(to);
@@ -37,9 +63,9 @@ public final class ReplicationSection implements InfoSection {
     }
 
     private void writeLink(InfoLines to) {
-        var link = member.masterLink();
-        var config = member.config();
-        var master = member.shownMaster();
+        var link = role.masterLink();
+        var config = replicationConfig.get();
+        var master = role.shownMaster();
         to.line("master_host", master.host());
         to.line("master_port", master.port());
         if (link == null) {
@@ -58,7 +84,7 @@ public final class ReplicationSection implements InfoSection {
         to.line("master_link_status", up ? "up" : "down");
         to.line("master_last_io_seconds_ago", up ? secondsSince(link.heardAtNs()) : -1);
         to.line("master_sync_in_progress", state == FeedReceiver.Link.SYNC);
-        long offset = link.offset(member.data().journal());
+        long offset = link.offset(data.journal());
         to.line("slave_read_repl_offset", offset);
         to.line("slave_repl_offset", offset);
         if (state == FeedReceiver.Link.SYNC) {
@@ -71,17 +97,16 @@ public final class ReplicationSection implements InfoSection {
     }
 
     private void writeReplicas(InfoLines to) {
-        var feeds = member.feeds().all();
-        var config = member.config();
-        to.line("connected_slaves", feeds.size());
+        var replicas = feeds.all();
+        var config = replicationConfig.get();
+        to.line("connected_slaves", replicas.size());
         if (config.replicasToWrite() > 0 && config.lagSecondsMax() > 0) {
             to.line(
                     "min_slaves_good_slaves",
-                    member.feeds()
-                            .good(config.lagSecondsMax(), member.data().time().nowNs()));
+                    feeds.good(config.lagSecondsMax(), data.time().nowNs()));
         }
         int number = 0;
-        for (var feed : feeds) {
+        for (var feed : replicas) {
             to.line(
                     "slave" + number++,
                     "ip=%s,port=%d,state=%s,offset=%d,lag=%d"
@@ -95,11 +120,11 @@ public final class ReplicationSection implements InfoSection {
     }
 
     private void writeJournal(InfoLines to) {
-        var journal = member.data().journal();
-        var shard = member.identity().shardId();
+        var journal = data.journal();
+        var shard = identity.shardId();
         long end = journal.end();
         long from = journal.heldFrom();
-        to.line("master_failover_state", member.failover().state().word);
+        to.line("master_failover_state", failover.state().word);
         to.line("master_replid", shard.isEmpty() ? NO_ID : shard);
         to.line("master_replid2", NO_ID);
         to.line("master_repl_offset", end);
@@ -110,22 +135,22 @@ public final class ReplicationSection implements InfoSection {
         to.line("repl_backlog_histlen", journal.isActive() ? end - from : 0);
         to.line("epoch", journal.epochs().epoch());
         to.line("durable_offset", journal.file().durable());
-        to.line("cut_off", member.data().state().is(ServingState.CUT_OFF));
-        to.line("undone_bytes", member.data().recovery().undoneBytes());
-        to.line("undone_file", member.data().recovery().undoneFile());
+        to.line("cut_off", data.state().is(ServingState.CUT_OFF));
+        to.line("undone_bytes", data.recovery().undoneBytes());
+        to.line("undone_file", data.recovery().undoneFile());
         writeStrict(to);
     }
 
     private void writeStrict(InfoLines to) {
-        var config = member.strictConfig();
+        var config = gate.config();
         to.line("replication_mode", config.isStrict() ? "strict" : "async");
         if (config.isStrict()) {
             to.line("strict_replicas", config.replicas());
-            to.line("strict_state", member.strictState());
+            to.line("strict_state", checks.strictState());
         }
     }
 
     private long secondsSince(long ns) {
-        return Math.max(0, TimeUnit.NANOSECONDS.toSeconds(member.data().time().nowNs() - ns));
+        return Math.max(0, TimeUnit.NANOSECONDS.toSeconds(data.time().nowNs() - ns));
     }
 }

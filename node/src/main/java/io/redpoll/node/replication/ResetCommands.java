@@ -14,6 +14,7 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.PendingOutcome;
+import io.redpoll.node.shard.MasterState;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.AssignSlots;
 import io.redpoll.proto.rpc.ForgetNode;
@@ -33,7 +34,9 @@ public final class ResetCommands implements Family {
     private static final int TURN_SECONDS_MAX = 10;
 
     private final ReentrantLock leaving = new ReentrantLock(true);
-    private final ShardMember member;
+    private final RoleChanges changes;
+    private final MasterState masterState;
+    private final LocalData data;
     private final @Nullable ControlLink control;
     private final Function<String, @Nullable String> deleteOldCopies;
 
@@ -41,9 +44,15 @@ public final class ResetCommands implements Family {
     /// @param deleteOldCopies deletes leftover keys of slots that have moved to other shards. It returns null if
     ///     the node is empty afterwards, its argument if the node has other keys, and otherwise the reason for the
     ///     failure.
-    public ResetCommands(
-            ShardMember member, @Nullable ControlLink control, Function<String, @Nullable String> deleteOldCopies) {
-        this.member = member;
+    ResetCommands(
+            RoleChanges changes,
+            MasterState masterState,
+            LocalData data,
+            @Nullable ControlLink control,
+            Function<String, @Nullable String> deleteOldCopies) {
+        this.changes = changes;
+        this.masterState = masterState;
+        this.data = data;
         this.control = control;
         this.deleteOldCopies = deleteOldCopies;
     }
@@ -100,24 +109,24 @@ public final class ResetCommands implements Family {
                 return keysLeft;
             }
             var refusal = leaveMap(link);
-            var slots = member.data().state().slots();
+            var slots = data.state().slots();
             // Another client may have just removed this node by CLUSTER FORGET.
-            return refusal == null || slots.node(slots.self()) == null ? member.leaveShard() : refusal;
+            return refusal == null || slots.node(slots.self()) == null ? changes.leaveShard() : refusal;
         } finally {
             leaving.unlock();
         }
     }
 
     private @Nullable String refusalForKeys() {
-        if (member.isMaster()) {
-            return deleteOldCopies.apply(ShardMember.HAS_KEYS);
+        if (masterState.isMaster()) {
+            return deleteOldCopies.apply(RoleChanges.HAS_KEYS);
         }
-        boolean awaitsElection = member.data().state().slots().isMaster();
-        return awaitsElection && member.data().keys() > 0 ? ShardMember.HAS_KEYS : null;
+        boolean awaitsElection = data.state().slots().isMaster();
+        return awaitsElection && data.keys() > 0 ? RoleChanges.HAS_KEYS : null;
     }
 
     private @Nullable String leaveMap(ControlLink link) throws IOException {
-        var slots = member.data().state().slots();
+        var slots = data.state().slots();
         var own = slots.shardOfNode(slots.self());
         if (own == null) {
             return null;
@@ -144,7 +153,7 @@ public final class ResetCommands implements Family {
                                     .addAllSlots(own.getSlotsList())
                                     .setRemove(true)));
             // A retry is refused if the first attempt has succeeded without an answer.
-            var now = member.data().state().slots().shardOfNode(slots.self());
+            var now = data.state().slots().shardOfNode(slots.self());
             if (refusal != null && now != null && now.getSlotsCount() > 0) {
                 return refusal;
             }

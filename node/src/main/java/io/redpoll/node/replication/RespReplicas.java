@@ -37,7 +37,6 @@ public final class RespReplicas implements AutoCloseable {
     private final LocalData data;
     private final Supplier<ReplicationConfig> config;
     private final RandomGenerator random;
-    private final Runnable onAck;
 
     private volatile @Nullable CommandStream stream;
 
@@ -46,14 +45,11 @@ public final class RespReplicas implements AutoCloseable {
     private long pingedAtNs;
     private long usedAtNs;
 
-    /// @param onAck run when one of the replicas has acknowledged more
-    RespReplicas(
-            Feeds feeds, LocalData data, Supplier<ReplicationConfig> config, RandomGenerator random, Runnable onAck) {
+    RespReplicas(Feeds feeds, LocalData data, Supplier<ReplicationConfig> config, RandomGenerator random) {
         this.feeds = feeds;
         this.data = data;
         this.config = config;
         this.random = random;
-        this.onAck = onAck;
         this.lookedAtNs = data.time().nowNs();
         this.pingedAtNs = lookedAtNs;
         this.usedAtNs = lookedAtNs;
@@ -168,7 +164,7 @@ public final class RespReplicas implements AutoCloseable {
         for (var each : feeds.all()) {
             if (each instanceof RespReplica replica && replica.session() == session) {
                 replica.acknowledged(offset, durable);
-                onAck.run();
+                feeds.acknowledged();
                 return;
             }
         }
@@ -202,7 +198,9 @@ public final class RespReplicas implements AutoCloseable {
     }
 
     /// Called ten times a second.
-    void tick() {
+    ///
+    /// @param hasUpstream false if this node is a replica that has lost its own master
+    void tick(boolean hasUpstream) {
         long now = data.time().nowNs();
         var replicas = all();
         replicas.forEach(this::checkLimits);
@@ -219,8 +217,7 @@ public final class RespReplicas implements AutoCloseable {
         if (!current.isUnused()) {
             usedAtNs = now;
             // As in Redis, this node sends no PING if it is a replica that has lost its own master.
-            if (feeds.upstream() != null
-                    && now - pingedAtNs >= TimeUnit.SECONDS.toNanos(settings.pingPeriodSeconds())) {
+            if (hasUpstream && now - pingedAtNs >= TimeUnit.SECONDS.toNanos(settings.pingPeriodSeconds())) {
                 pingedAtNs = now;
                 current.add(PING);
             }

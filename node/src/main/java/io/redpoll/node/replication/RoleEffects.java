@@ -2,39 +2,41 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Sessions;
 import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.shard.Master;
+import io.redpoll.node.shard.MasterState;
+import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.node.shard.ShardAssignment;
 import io.redpoll.node.shard.ShardRole;
-import io.redpoll.node.shard.StrictGate;
-import io.redpoll.node.shard.WriteLease;
 import java.io.IOException;
-import java.util.function.Function;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Carries out the effects of a change of this node's role on clients, on its replicas, and on the link to its
-/// master. Used under the lock of [ShardMember].
+/// master. [ShardRole] calls it, under its monitor.
 ///
 /// Outside a cluster, clients are disconnected when the sentinels make this node step down, promote it, or give it
 /// another master, because many clients ask the sentinels for the master only when they connect. Redis Sentinel sends
 /// CLIENT KILL for the same reason.
-final class RoleEffects implements ShardRole.Node {
+final class RoleEffects implements ShardRole.Effects {
     private static final String HAS_OTHER_DATA = "the new master lacks a write that its replicas may have";
 
+    private final MasterState masterState;
+    private final NodeIdentity identity;
+    private final Master self;
     private final LocalData data;
     private final Feeds feeds;
     private final RespReplicas respReplicas;
     private final ReplicaWaits waits;
-    private final StrictGate gate;
-    private final WriteLease writeLease;
+    private final ReplyGates gates;
     private final FailoverPause failoverPause;
     private final MasterLinks links;
     private final ServingChecks checks;
-    private final Runnable disconnectClients;
-    private final ShardRole role;
-    private final ShardAssignment assignment;
     private final StandaloneRole standalone;
     private final LostWritesCheck lostWrites;
+    private final Sessions sessions;
+    private final BooleanSupplier isMonitored;
 
     /// The master that this node followed last, even if an election has ended the link; null if it has been the
     /// master since.
@@ -42,36 +44,39 @@ final class RoleEffects implements ShardRole.Node {
 
     private boolean wasLogEdited;
 
-    /// @param disconnectClients does nothing in a cluster, or if no sentinels watch this node
-    /// @param newRole creates the role whose changes this object carries out
+    /// @param self the id and address under which other nodes would follow this node
+    /// @param isMonitored whether sentinels have watched this node, even if they do not reach it now
     RoleEffects(
+            MasterState masterState,
+            NodeIdentity identity,
+            Master self,
             LocalData data,
             Feeds feeds,
             RespReplicas respReplicas,
             ReplicaWaits waits,
-            StrictGate gate,
-            WriteLease writeLease,
+            ReplyGates gates,
             FailoverPause failoverPause,
             MasterLinks links,
             ServingChecks checks,
             StandaloneRole standalone,
             LostWritesCheck lostWrites,
-            Runnable disconnectClients,
-            Function<ShardRole.Node, ShardRole> newRole) {
+            Sessions sessions,
+            BooleanSupplier isMonitored) {
+        this.masterState = masterState;
+        this.identity = identity;
+        this.self = self;
         this.data = data;
         this.feeds = feeds;
         this.respReplicas = respReplicas;
         this.waits = waits;
-        this.gate = gate;
-        this.writeLease = writeLease;
+        this.gates = gates;
         this.failoverPause = failoverPause;
         this.links = links;
         this.checks = checks;
         this.standalone = standalone;
         this.lostWrites = lostWrites;
-        this.disconnectClients = disconnectClients;
-        this.role = newRole.apply(this);
-        this.assignment = new ShardAssignment(role, this);
+        this.sessions = sessions;
+        this.isMonitored = isMonitored;
     }
 
     /// Notes that the start has found an edited log, whose epochs do not count until it has a new base.
@@ -108,8 +113,8 @@ final class RoleEffects implements ShardRole.Node {
     @Override
     public void holdCommands() {
         failoverPause.begin();
-        if (role.isMaster()) { // it steps down next
-            disconnectClients.run();
+        if (masterState.isMaster()) { // it steps down next
+            disconnectClients();
         }
     }
 
@@ -126,11 +131,7 @@ final class RoleEffects implements ShardRole.Node {
 
     @Override
     public void masterPeriodEnded(long masterPeriod, String reason) {
-        boolean isReplicated = feeds.wasReceived(data.journal().end());
-        gate.steppedDown(masterPeriod, isReplicated);
-        if (!isReplicated) {
-            writeLease.giveUp();
-        }
+        gates.steppedDown(masterPeriod);
         feeds.endAll("the master stepped down: " + reason);
         waits.endAll(CommandException.UNBLOCKED);
         data.keyWaits().failAll();
@@ -140,7 +141,7 @@ final class RoleEffects implements ShardRole.Node {
     @Override
     public void elected() {
         if (lastMaster != null) {
-            disconnectClients.run();
+            disconnectClients();
         }
     }
 
@@ -188,25 +189,31 @@ final class RoleEffects implements ShardRole.Node {
     }
 
     @Override
-    public void follow(Master target) throws IOException {
+    public void masterAssigned(Master target) {
         if (lastMaster == null || !lastMaster.isAt(target)) {
-            disconnectClients.run();
+            disconnectClients();
         }
-        followAndKeepClients(target);
     }
 
-    /// Follows a master that no sentinel has chosen, as for REPLICAOF.
-    void followAndKeepClients(Master target) throws IOException {
+    /// Makes clients ask the sentinels again. Without sentinels, the role was changed by FAILOVER on
+    /// another node, which keeps the clients, as in Redis.
+    private void disconnectClients() {
+        if (!data.state().isClusterEnabled() && isMonitored.getAsBoolean()) {
+            sessions.disconnectClients();
+        }
+    }
+
+    @Override
+    public boolean tryKeepLink(Master target) {
         lastMaster = target;
         var following = links.current();
-        if (following != null && following.suits(target)) {
-            return;
-        }
-        if (role.isMaster()) {
-            role.stepDown("this node is to follow " + target);
-        }
+        return following != null && following.suits(target);
+    }
+
+    @Override
+    public void startFollowing(Master target) throws IOException {
         links.stop();
-        standalone.remember(role.masterEpoch(), target);
+        standalone.remember(masterState.epoch(), target);
         data.state().restrict(ServingState.REPLICA);
         data.state().master(target.host() + ":" + target.port());
         var opened = links.open(target);
@@ -218,24 +225,16 @@ final class RoleEffects implements ShardRole.Node {
     /// Holds commands back while this node does not know which node is the master, and lets them continue when it
     /// does.
     void holdCommandsWithoutMaster() {
-        if (role.isMaster()) {
+        if (masterState.isMaster()) {
             return; // a pause may still be in progress
         }
         boolean isUnknown = data.state().isClusterEnabled()
-                ? assignment.isMasterUnknown(data.state().slots())
+                ? ShardAssignment.isMasterUnknown(data.state().slots(), identity, self)
                 : links.current() == null;
         if (isUnknown) {
             failoverPause.begin();
         } else {
             failoverPause.end();
         }
-    }
-
-    ShardRole role() {
-        return role;
-    }
-
-    ShardAssignment assignment() {
-        return assignment;
     }
 }

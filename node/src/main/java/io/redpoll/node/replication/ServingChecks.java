@@ -2,10 +2,8 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.ReplicationConfig;
-import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.config.StrictConfig.Durability;
 import io.redpoll.node.shard.FeedReceiver;
-import io.redpoll.node.shard.StrictAgreement;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -31,10 +29,11 @@ final class ServingChecks {
     /// second.
     private static final long SILENCE_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
-    private final ShardMember member;
+    private final CurrentRole role;
+    private final LocalData data;
+    private final Feeds feeds;
     private final Supplier<ReplicationConfig> config;
-    private final Supplier<StrictConfig> strict;
-    private final StrictAgreement agreement;
+    private final ReplyGates gates;
     private final DataLossPolicy dataLoss;
 
     /// When the data here was last known to be up to date; the time of the start if it never was.
@@ -50,21 +49,23 @@ final class ServingChecks {
     private volatile long completeAtNs;
 
     ServingChecks(
-            ShardMember member,
+            CurrentRole role,
+            LocalData data,
+            Feeds feeds,
             Supplier<ReplicationConfig> config,
-            Supplier<StrictConfig> strict,
-            StrictAgreement agreement,
+            ReplyGates gates,
             DataLossPolicy dataLoss) {
-        this.member = member;
+        this.role = role;
+        this.data = data;
+        this.feeds = feeds;
         this.config = config;
-        this.strict = strict;
-        this.agreement = agreement;
+        this.gates = gates;
         this.dataLoss = dataLoss;
-        this.currentAtNs = member.data().time().nowNs();
+        this.currentAtNs = data.time().nowNs();
     }
 
     private long nowNs() {
-        return member.data().time().nowNs();
+        return data.time().nowNs();
     }
 
     /// Restarts the grace period in which a new master's replicas can connect.
@@ -74,7 +75,7 @@ final class ServingChecks {
     }
 
     void run() {
-        if (member.hasWholeData()) {
+        if (role.hasWholeData()) {
             currentAtNs = nowNs();
             wasCurrent = true;
         }
@@ -89,10 +90,10 @@ final class ServingChecks {
     }
 
     void checkStaleness() {
-        var following = member.masterLink();
+        var following = role.masterLink();
         setIf(
                 ServingState.STALE,
-                !member.isMaster()
+                !role.isMaster()
                         && (!config.get().servesStaleData() || dataLoss.refusesReads())
                         && (following == null || following.link() != FeedReceiver.Link.CONNECTED));
     }
@@ -101,25 +102,23 @@ final class ServingChecks {
         var now = config.get();
         boolean areFew = now.replicasToWrite() > 0
                 && now.lagSecondsMax() > 0
-                && member.feeds().good(now.lagSecondsMax(), nowNs()) < now.replicasToWrite();
-        setIf(ServingState.FEW_REPLICAS, member.isMaster() && (areFew || lacksReplicasWithRoom()));
+                && feeds.good(now.lagSecondsMax(), nowNs()) < now.replicasToWrite();
+        setIf(ServingState.FEW_REPLICAS, role.isMaster() && (areFew || lacksReplicasWithRoom()));
     }
 
     /// In strict mode, a write that too few replicas can store would hold back all later replies, also those to reads.
     private boolean lacksReplicasWithRoom() {
-        var now = strict.get();
-        return now.needsDisk()
-                && member.feeds().isAnyDiskFull()
-                && member.feeds().nodesWithRoom() < now.replicas();
+        var now = gates.strictConfig();
+        return now.needsDisk() && feeds.isAnyDiskFull() && feeds.nodesWithRoom() < now.replicas();
     }
 
     private void checkQuorum() {
-        var now = strict.get();
+        var now = gates.strictConfig();
         long nowNs = nowNs();
-        boolean isSavedHere = now.durability() == Durability.MEMORY
-                || member.data().journal().file().hasFile();
-        boolean needsNone = !now.isStrict() || !member.isMaster();
-        var quorum = member.feeds().quorum();
+        boolean isSavedHere =
+                now.durability() == Durability.MEMORY || data.journal().file().hasFile();
+        boolean needsNone = !now.isStrict() || !role.isMaster();
+        var quorum = feeds.quorum();
         if (needsNone || (isSavedHere && quorum.answeringReplicas(nowNs - SILENCE_NS_MAX, now) >= now.replicas())) {
             connectedAtNs = nowNs;
         }
@@ -130,7 +129,7 @@ final class ServingChecks {
     }
 
     private void setIf(int restriction, boolean wanted) {
-        var state = member.data().state();
+        var state = data.state();
         if (wanted && !state.is(restriction)) {
             state.restrict(restriction);
         } else if (!wanted && state.is(restriction)) {
@@ -142,7 +141,7 @@ final class ServingChecks {
     int replicasInSync() {
         var now = config.get();
         int seconds = now.lagSecondsMax() > 0 ? now.lagSecondsMax() : LAG_SECONDS_MAX;
-        return member.feeds().good(seconds, nowNs());
+        return feeds.good(seconds, nowNs());
     }
 
     /// Whether this node's data has been up to date at any time since the node started.
@@ -152,7 +151,7 @@ final class ServingChecks {
 
     /// The time since this node was last the master or linked to its master, or else since its start.
     long linkDownMs() {
-        return member.hasWholeData() ? 0 : Math.max(0, TimeUnit.NANOSECONDS.toMillis(nowNs() - currentAtNs));
+        return role.hasWholeData() ? 0 : Math.max(0, TimeUnit.NANOSECONDS.toMillis(nowNs() - currentAtNs));
     }
 
     /// Whether this node's data was up to date within the last ten seconds.
@@ -162,13 +161,13 @@ final class ServingChecks {
 
     /// Whether replies can be sent in strict mode, for INFO.
     String strictState() {
-        if (!member.isMaster()) {
+        if (!role.isMaster()) {
             return "replica";
         }
-        if (member.data().state().is(ServingState.NO_QUORUM)) {
+        if (data.state().is(ServingState.NO_QUORUM)) {
             return "too_few_replicas";
         }
         boolean lacksVoters = connectedAtNs - completeAtNs > LACK_NS_MAX;
-        return agreement.isReached() && !lacksVoters ? "ok" : "waiting_for_sentinels";
+        return gates.agreement().isReached() && !lacksVoters ? "ok" : "waiting_for_sentinels";
     }
 }

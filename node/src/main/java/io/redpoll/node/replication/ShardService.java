@@ -43,11 +43,14 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// Implements the service of shard.proto by calling [ShardMember].
-public final class ShardService extends ShardGrpc.ShardImplBase {
+/// Implements the service of shard.proto by calling [SentinelRequests], [TakeOver] and [StatusReporter].
+final class ShardService extends ShardGrpc.ShardImplBase {
     private static final Logger LOG = Logger.getLogger(ShardService.class.getName());
 
-    private final ShardMember member;
+    private final SentinelRequests requests;
+    private final TakeOver takeOver;
+    private final StatusReporter statusReporter;
+    private final ServingState state;
     private final Consumer<ClusterMap> maps;
     private final WatchingSentinels sentinels;
     private final @Nullable SlotOwnership slots;
@@ -56,13 +59,19 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
     /// @param maps applies a cluster map that was part of a request; returns when it is in use
     /// @param slots null outside a cluster
     /// @param control null outside a cluster
-    public ShardService(
-            ShardMember member,
+    ShardService(
+            SentinelRequests requests,
+            TakeOver takeOver,
+            StatusReporter statusReporter,
+            ServingState state,
             Consumer<ClusterMap> maps,
             WatchingSentinels sentinels,
             @Nullable SlotOwnership slots,
             @Nullable ControlLink control) {
-        this.member = member;
+        this.requests = requests;
+        this.takeOver = takeOver;
+        this.statusReporter = statusReporter;
+        this.state = state;
         this.maps = maps;
         this.sentinels = sentinels;
         this.slots = slots;
@@ -78,16 +87,7 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
             return;
         }
         answer(reply, () -> {
-            var data = member.data();
-            var status = member.status()
-                    .setKeys(data.keys())
-                    .setUndoneBytes(data.recovery().undoneBytes())
-                    .setUndoneFile(data.recovery().undoneFile())
-                    .setCutOff(data.state().is(ServingState.CUT_OFF))
-                    .setLinkError(member.linkError());
-            if (member.awaitsElection()) {
-                status.addAllRefusedReplicas(member.refusedReplicas()).setLinkDownMs(member.linkDownMs());
-            }
+            var status = statusReporter.detailedStatus();
             if (control != null) {
                 var self = control.self();
                 status.setTlsPort(self.getTlsPort())
@@ -95,7 +95,7 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
                         .setSentinelError(control.refusal());
             }
             if (request.getWithMap()) {
-                var map = data.state().slots().map();
+                var map = state.slots().map();
                 status.setMap(
                         user.may(Right.FAILOVER)
                                 ? map
@@ -118,12 +118,12 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
                 if (refusal == null) {
                     sentinels.heard(stream, request);
                     if (request.hasLeaseTerms()) {
-                        member.leaseTerms(request.getLeaseTerms());
+                        requests.leaseTerms(request.getLeaseTerms());
                     }
                 }
                 if (call.isReady()) { // otherwise the caller has many unread replies
-                    stream.send(member.status()
-                            .setLinkDownMs(member.linkDownMs())
+                    stream.send(statusReporter
+                            .heartbeatStatus()
                             .setFailoverRefusal(refusal == null ? "" : refusal)
                             .build());
                 }
@@ -150,21 +150,21 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
 
     @Override
     public void grantLease(LeaseRequest request, StreamObserver<LeaseGranted> reply) {
-        member.leaseGranted(request);
+        requests.leaseGranted(request);
         answer(reply, LeaseGranted::getDefaultInstance);
     }
 
     @Override
     public void endLease(EndLeaseRequest request, StreamObserver<LeaseEnded> reply) {
         if (control == null) { // SENTINEL REMOVE says nothing about the lease of a cluster
-            member.leaseTerms(LeaseTerms.getDefaultInstance());
+            requests.leaseTerms(LeaseTerms.getDefaultInstance());
         }
         answer(reply, LeaseEnded::getDefaultInstance);
     }
 
     @Override
     public void promise(PromiseRequest request, StreamObserver<PromiseReply> reply) {
-        answerForShard(request.getShardId(), reply, () -> member.promise(request));
+        answerForShard(request.getShardId(), reply, () -> requests.promise(request));
     }
 
     @Override
@@ -177,12 +177,12 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
         if (request.hasMap()) {
             maps.accept(request.getMap());
         }
-        answer(reply, () -> member.becomeMaster(request));
+        answer(reply, () -> requests.becomeMaster(request));
     }
 
     @Override
     public void takeOver(TakeOverRequest request, StreamObserver<LeadReply> reply) {
-        answer(reply, () -> member.takeOver(request));
+        answer(reply, () -> takeOver.run(request));
     }
 
     @Override
@@ -192,7 +192,7 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
                 reply,
                 () -> HostAndPort.isValid(request.getMasterHost(), request.getMasterPort())
                                 && (request.getMasterId().isEmpty() || Ids.isValid(request.getMasterId()))
-                        ? member.follow(request)
+                        ? requests.follow(request)
                         : FollowReply.newBuilder()
                                 .setReason("the address or the ID is invalid")
                                 .build());
@@ -200,12 +200,12 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
 
     @Override
     public void pause(PauseRequest request, StreamObserver<PauseReply> reply) {
-        answer(reply, () -> member.pause(request));
+        answer(reply, () -> requests.pause(request));
     }
 
     @Override
     public void agree(AgreeRequest request, StreamObserver<AgreeReply> reply) {
-        answer(reply, () -> member.agree(request));
+        answer(reply, () -> requests.agree(request));
     }
 
     @Override

@@ -76,7 +76,7 @@ public final class ShutdownCatchUp {
     public CompletableFuture<Void> pause() {
         pauses.begin(ServingState.ENDING);
         return CompletableFuture.runAsync(
-                member::awaitWrites, Thread.ofPlatform().name("pausing").daemon()::start);
+                member.data()::awaitWrites, Thread.ofPlatform().name("pausing").daemon()::start);
     }
 
     /// Lets writes continue, because the process does not end after all.

@@ -123,7 +123,7 @@ public final class ShutdownFailover {
 
     private boolean isReplicaExpected(long deadlineNs) {
         return nowNs() - deadlineNs < 0
-                && member.wasElectedWithin(CONNECT_NS)
+                && member.requests().wasElectedWithin(CONNECT_NS)
                 && !member.feeds().isAnyNodeOnline()
                 && (control == null ? !sentinels.isEmpty() : hasReplicas());
     }

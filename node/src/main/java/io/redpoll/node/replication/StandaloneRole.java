@@ -18,8 +18,8 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// The role of a node without a cluster, kept in the file `last-role`: after a restart it has the last one again,
-/// unless an operator has changed `replicaof` in the configuration. Changed under the lock of [ShardMember], except by
-/// CONFIG REWRITE. This object's monitor guards the file.
+/// unless an operator has changed `replicaof` in the configuration. Changed under the monitor of [ShardRole],
+/// except by CONFIG REWRITE. This object's monitor guards the file.
 final class StandaloneRole {
     private static final Logger LOG = Logger.getLogger(StandaloneRole.class.getName());
 
@@ -70,7 +70,7 @@ final class StandaloneRole {
     /// Becomes a replica or the master as before the restart, or as the configuration says.
     ///
     /// @param loaded what was found on disk; null without an append-only file
-    void resume(ShardRole role, RoleEffects node, @Nullable AofLoadResult loaded, StrictConfig strict)
+    void resume(ShardRole role, ShardRole.Effects effects, @Nullable AofLoadResult loaded, StrictConfig strict)
             throws IOException {
         LastRole last;
         Master master;
@@ -83,11 +83,11 @@ final class StandaloneRole {
         }
         role.restoreMasterEpoch(last == null ? 0 : last.masterEpoch());
         if (master != null) {
-            node.followAndKeepClients(master);
+            role.follow(master);
         } else if (last != null && last.following() != null) {
             role.becomeMaster(role.nextEpoch(), role.ownCoordinator());
         } else {
-            startAsMaster(role, node, loaded, strict);
+            startAsMaster(role, effects, loaded, strict);
         }
         isStartingAsMaster = false;
     }
@@ -112,7 +112,8 @@ final class StandaloneRole {
                 .orElse(null);
     }
 
-    private void startAsMaster(ShardRole role, ShardRole.Node node, @Nullable AofLoadResult loaded, StrictConfig strict)
+    private void startAsMaster(
+            ShardRole role, ShardRole.Effects effects, @Nullable AofLoadResult loaded, StrictConfig strict)
             throws IOException {
         long epoch = Math.max(1, role.masterEpoch());
         if (identity.promisedEpoch() > epoch) {
@@ -128,7 +129,7 @@ final class StandaloneRole {
                 || (loaded != null && loaded.outdated())
                 || (hasSentinels() && beginsWithRdbFile(loaded));
         if (isOld) {
-            node.caughtUp(false);
+            effects.caughtUp(false);
         }
         if (needsElection(loaded, isOld, strict)) {
             LOG.log(
@@ -137,7 +138,7 @@ final class StandaloneRole {
                             + " writes until the sentinels have elected a master. If there are no sentinels, send"
                             + " REPLICAOF NO ONE to the node with the newest data",
                     Long.toString(role.masterEpoch()));
-            node.holdCommands();
+            effects.holdCommands();
             return;
         }
         if (loaded != null && loaded.edited()) {
@@ -226,7 +227,7 @@ final class StandaloneRole {
         }
     }
 
-    void onRole(Runnable listener) {
+    synchronized void onRole(Runnable listener) {
         onRole = listener;
     }
 

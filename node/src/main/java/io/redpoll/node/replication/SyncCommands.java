@@ -17,7 +17,9 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.session.ReplicaIntroduction;
+import io.redpoll.node.shard.MasterState;
 import io.redpoll.platform.bytes.Slice;
+import java.util.function.BooleanSupplier;
 
 /// Redis's own replication protocol, in which a redis-server, redis-cli or a tool follows this node.
 public final class SyncCommands implements Family {
@@ -31,10 +33,17 @@ public final class SyncCommands implements Family {
     /// The maximum size of a host name including the terminating NUL, as in Redis (anet.h, NET_HOST_STR_LEN).
     private static final int HOST_BYTES = 256;
 
-    private final ShardMember member;
+    private final RespReplicas replicas;
+    private final LocalData data;
+    private final MasterState masterState;
+    private final BooleanSupplier hasWholeData;
 
-    public SyncCommands(ShardMember member) {
-        this.member = member;
+    /// @param hasWholeData whether this node is the master, or a replica that is connected to the master
+    SyncCommands(RespReplicas replicas, LocalData data, MasterState masterState, BooleanSupplier hasWholeData) {
+        this.replicas = replicas;
+        this.data = data;
+        this.masterState = masterState;
+        this.hasWholeData = hasWholeData;
     }
 
     @Override
@@ -52,7 +61,7 @@ public final class SyncCommands implements Family {
     void sync(Call call) {
         if (!call.session().isReplica()) {
             requireLink();
-            member.respReplicas().sync(call.session());
+            replicas.sync(call.session());
         }
     }
 
@@ -69,15 +78,15 @@ public final class SyncCommands implements Family {
             return;
         }
         if (call.count() > 3 && call.at(3).is("failover")) {
-            throw member.isMaster() ? CommandException.FAILOVER_TO_MASTER : CommandException.FAILOVER_OF_OTHER;
+            throw masterState.isMaster() ? CommandException.FAILOVER_TO_MASTER : CommandException.FAILOVER_OF_OTHER;
         }
         requireLink();
         long offset = call.longAt(2);
-        member.respReplicas().sync(call.session(), call.at(1).toString(), offset);
+        replicas.sync(call.session(), call.at(1).toString(), offset);
     }
 
     private void requireLink() {
-        if (!member.hasWholeData()) {
+        if (!hasWholeData.getAsBoolean()) {
             throw CommandException.NO_MASTER_LINK;
         }
     }
@@ -128,10 +137,10 @@ public final class SyncCommands implements Family {
 
     /// If `rename-command` has hidden UPGRADE, this node replies like Redis, so that the replica stays with PSYNC.
     private void requireKeys(Call call, int index) {
-        if (member.data().commands().get().find(UPGRADE) == null) {
+        if (data.commands().get().find(UPGRADE) == null) {
             throw unrecognized(call, index);
         }
-        if (member.data().state().is(ServingState.LOADING) || member.data().keys() == 0) {
+        if (data.state().is(ServingState.LOADING) || data.keys() == 0) {
             throw CommandException.error(NO_KEYS);
         }
     }
@@ -179,10 +188,7 @@ public final class SyncCommands implements Family {
         boolean isDurable = call.count() > index + 3
                 && call.at(index + 2).is("fack")
                 && call.at(index + 3).isLong();
-        member.respReplicas()
-                .acknowledged(
-                        call.session(),
-                        offset.toLong(),
-                        isDurable ? call.at(index + 3).toLong() : 0);
+        replicas.acknowledged(
+                call.session(), offset.toLong(), isDurable ? call.at(index + 3).toLong() : 0);
     }
 }

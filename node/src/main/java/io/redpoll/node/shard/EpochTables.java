@@ -17,6 +17,9 @@ public final class EpochTables {
     /// minutes or hours of its former journal may be missing, not just the writes that were not on disk yet.
     public static final String FROM_SNAPSHOT = "/rdb";
 
+    /// Suffix of the coordinator's name in an epoch whose data comes from a Redis master.
+    public static final String FROM_REDIS = "/redis";
+
     private static final String SHARD_ID = "[0-9a-f]{40}";
 
     private EpochTables() {}

@@ -17,16 +17,16 @@ public final class ShardAssignment {
     private static final Logger LOG = Logger.getLogger(ShardAssignment.class.getName());
 
     private final ShardRole role;
-    private final ShardRole.Node node;
+    private final ShardRole.Effects effects;
     private final NodeIdentity identity;
     private final Master self;
 
     /// Whether this node is configured for a cluster, but is missing from the cluster map.
     private boolean isUnknown;
 
-    public ShardAssignment(ShardRole role, ShardRole.Node node) {
+    public ShardAssignment(ShardRole role, ShardRole.Effects effects) {
         this.role = role;
-        this.node = node;
+        this.effects = effects;
         this.identity = role.identity();
         this.self = role.self();
     }
@@ -54,7 +54,7 @@ public final class ShardAssignment {
     }
 
     private void apply(SlotMap map, ShardEntry shard) throws IOException {
-        if (role.isOfOtherShard(shard.getId()) && (node.keys() == 0 || isFirstMasterOf(shard))) {
+        if (role.isOfOtherShard(shard.getId()) && (effects.keys() == 0 || isFirstMasterOf(shard))) {
             changeShard(shard);
         }
         role.joinIfNew(shard.getId());
@@ -65,13 +65,13 @@ public final class ShardAssignment {
         }
         var target = Master.node(master.getId(), master.getHost(), master.getPeerPort());
         if (role.isOfOtherShard(shard.getId()) && hasCopyOf(map.shard(identity.shardId()))) {
-            node.follow(target.replacing());
+            role.followAssigned(target.replacing());
             return;
         }
         var refusal = role.refuseFollow(shard.getId(), shard.getEpoch(), target);
         if (refusal == null) {
-            boolean hasFormerData = node.keys() > 0 && hasCopyOf(map.shard(role.formerShardOfJournal()));
-            node.follow(hasFormerData ? target.replacing() : target);
+            boolean hasFormerData = effects.keys() > 0 && hasCopyOf(map.shard(role.formerShardOfJournal()));
+            role.followAssigned(hasFormerData ? target.replacing() : target);
         } else {
             LOG.log(Level.INFO, "Not following {0}, the master in the cluster map: {1}", new Object[] {target, refusal
             });
@@ -99,10 +99,10 @@ public final class ShardAssignment {
         if (role.isMaster()) {
             role.stepDown("the cluster map has this node in " + next.getName());
         }
-        node.stopFollowing();
-        if (keepsKeys || node.keys() == 0) { // checked again after the last write has ended
+        effects.stopFollowing();
+        if (keepsKeys || effects.keys() == 0) { // checked again after the last write has ended
             identity.join(next.getId());
-            node.caughtUp(false);
+            effects.caughtUp(false);
         }
     }
 
@@ -114,7 +114,9 @@ public final class ShardAssignment {
 
     /// Whether the map does not tell who is the master of this node's shard: either it names this node, which is
     /// not the master, or it is older than an epoch that this node has promised.
-    public boolean isMasterUnknown(SlotMap map) {
+    ///
+    /// @param self the id and address under which other nodes would follow this node
+    public static boolean isMasterUnknown(SlotMap map, NodeIdentity identity, Master self) {
         var shard = map.shardOfNode(identity.nodeId());
         if (shard == null) {
             return false;
@@ -122,7 +124,7 @@ public final class ShardAssignment {
         var master = map.master(shard);
         return shard.getMaster().equals(identity.nodeId())
                 || shard.getEpoch() < identity.promisedEpoch()
-                || (master != null && isAtOwnAddress(master));
+                || (master != null && hasAddress(master, self));
     }
 
     /// Whether a node takes part in elections as a replica of this node's shard, according to the map. Without
@@ -139,7 +141,8 @@ public final class ShardAssignment {
             return;
         }
         isUnknown = true;
-        var former = map.nodes().stream().filter(this::isAtOwnAddress).findFirst();
+        var former =
+                map.nodes().stream().filter(other -> hasAddress(other, self)).findFirst();
         if (former.isPresent()) {
             LOG.log(
                     Level.WARNING,
@@ -154,7 +157,7 @@ public final class ShardAssignment {
         }
     }
 
-    private boolean isAtOwnAddress(NodeEntry other) {
+    private static boolean hasAddress(NodeEntry other, Master self) {
         return other.getHost().equals(self.host()) && other.getPort() == self.port();
     }
 }

@@ -30,10 +30,12 @@ import org.jspecify.annotations.Nullable;
 /// - A node that has promised an epoch refuses all requests of older epochs.
 /// - A promise is on disk before the reply is sent.
 ///
-/// The replication thread does not hold the caller's lock. Until it has stopped, it may accept a master and so change
-/// the shard, the promise and the journal. A request is therefore checked again after the node has stopped following.
+/// The replication thread does not hold this object's monitor. Until it has stopped, it may accept a master and so
+/// change the shard, the promise and the journal. A request is therefore checked again after the node has stopped
+/// following.
 ///
-/// Changes are made one at a time: the caller holds a lock. Any thread may ask whether the node is the master.
+/// Changes are made one at a time: the caller holds this object's monitor, which also guards the
+/// checks that the caller makes before a change. Any thread may ask whether the node is the master.
 public final class ShardRole {
     private static final Logger LOG = Logger.getLogger(ShardRole.class.getName());
     private static final int SHARD_ID_BYTES = 20;
@@ -42,7 +44,8 @@ public final class ShardRole {
     public static final String ENDING = "this node is shutting down";
 
     /// The rest of the node: the state that the rules need, and the actions to take when the role changes.
-    public interface Node {
+    /// None of its methods calls the role back.
+    public interface Effects {
         /// The number of keys on this node.
         long keys();
 
@@ -92,11 +95,18 @@ public final class ShardRole {
         /// Stops following. When this returns, no more records of the master are applied.
         void stopFollowing();
 
-        /// Follows a master, whatever the node did before.
-        void follow(Master master) throws IOException;
+        /// Called when the sentinels or the cluster map have named a master, before the node follows it.
+        void masterAssigned(Master master);
+
+        /// Notes the master to follow, and returns whether the present link already goes there.
+        boolean tryKeepLink(Master master);
+
+        /// Replaces the link, if there is one, by a link to this master. The node has already stepped down.
+        void startFollowing(Master master) throws IOException;
     }
 
-    private final Node node;
+    private final Effects effects;
+    private final MasterState masterState;
     private final NodeIdentity identity;
     private final Master self;
     private final Journal journal;
@@ -108,14 +118,13 @@ public final class ShardRole {
     /// Distinguishes this process from an earlier one with the same directory.
     private final long incarnation;
 
-    private volatile boolean isMaster;
-    private volatile long masterEpoch;
     private long masterPeriods;
 
     /// @param self the id and address under which other nodes would follow this node
     /// @param lease the lease that this node grants to its master
     public ShardRole(
-            Node node,
+            Effects effects,
+            MasterState masterState,
             NodeIdentity identity,
             Master self,
             Journal journal,
@@ -123,7 +132,8 @@ public final class ShardRole {
             StrictAgreement agreement,
             Lease lease,
             RandomGenerator random) {
-        this.node = node;
+        this.effects = effects;
+        this.masterState = masterState;
         this.identity = identity;
         this.self = self;
         this.journal = journal;
@@ -145,21 +155,21 @@ public final class ShardRole {
     }
 
     public boolean isMaster() {
-        return isMaster;
+        return masterState.isMaster();
     }
 
     public boolean isMaster(long epoch) {
-        return isMaster && masterEpoch == epoch;
+        return isMaster() && masterEpoch() == epoch;
     }
 
     /// The last epoch in which this node was the master; 0 for none.
     public long masterEpoch() {
-        return masterEpoch;
+        return masterState.epoch();
     }
 
     /// Remembers an epoch in which this node was the master before it was restarted.
     public void restoreMasterEpoch(long epoch) {
-        masterEpoch = epoch;
+        masterState.setEpoch(epoch);
     }
 
     /// The former shard in a cluster whose journal this node still has; empty if there is none. That is also so after
@@ -185,27 +195,27 @@ public final class ShardRole {
     public PromiseReply promise(PromiseRequest request) throws IOException {
         var refusal = refusePromise(request);
         if (refusal == null && !isPromisedTo(request.getEpoch(), request.getCoordinator())) {
-            node.holdCommands();
-            if (isMaster) {
+            effects.holdCommands();
+            if (isMaster()) {
                 stepDown("epoch " + request.getEpoch() + " was promised");
             }
-            node.stopFollowing();
+            effects.stopFollowing();
             refusal = refusePromise(request);
             if (refusal == null) {
                 grant(request);
             }
-            node.promised();
+            effects.promised();
         }
         return PromiseReply.newBuilder()
                 .setGranted(refusal == null)
                 .setReason(refusal == null ? "" : refusal)
                 .setPromisedEpoch(identity.promisedEpoch())
                 .setPosition(EpochTables.position(journal))
-                .setCaughtUp(node.isCaughtUp())
+                .setCaughtUp(effects.isCaughtUp())
                 .setNodeId(identity.nodeId())
                 .setShardId(identity.shardId())
                 .setIncarnation(incarnation)
-                .setKeys(node.keys())
+                .setKeys(effects.keys())
                 .build();
     }
 
@@ -255,7 +265,7 @@ public final class ShardRole {
     public LeadReply becomeMaster(LeadRequest request) throws IOException {
         var refusal = refusePromotion(request);
         if (refusal == null && !isMaster(request.getEpoch())) {
-            node.stopFollowing();
+            effects.stopFollowing();
             refusal = refusePromotion(request);
         }
         if (refusal == null && !isMaster(request.getEpoch())) {
@@ -264,7 +274,7 @@ public final class ShardRole {
                     .addAllNodes(request.getNodesList())
                     .setVotersVersion(request.getVotersVersion())
                     .build());
-            node.elected();
+            effects.elected();
             begin(request.getEpoch(), request.getCoordinator());
         }
         return LeadReply.newBuilder()
@@ -295,7 +305,7 @@ public final class ShardRole {
         if (!request.getPosition().equals(EpochTables.position(journal))) {
             return "the data has changed since this node promised epoch " + request.getEpoch();
         }
-        if (node.isInFullSync()) {
+        if (effects.isInFullSync()) {
             return "in the middle of a full resynchronization";
         }
         // Its final snapshot may lack the last writes, but it would be the master after its restart.
@@ -317,18 +327,18 @@ public final class ShardRole {
         }
         identity.promise(epoch, coordinator);
         identity.forgetFormerShards();
-        node.beforeEpoch(epoch);
+        effects.beforeEpoch(epoch);
         // No other thread writes, because the restriction is still set.
-        node.betweenSnapshots(() -> journal.begin(epoch, coordinator));
-        node.epochBegan();
-        masterEpoch = epoch;
-        node.caughtUp(true);
-        if (!isMaster) {
+        effects.betweenSnapshots(() -> journal.begin(epoch, coordinator));
+        effects.epochBegan();
+        masterState.setEpoch(epoch);
+        effects.caughtUp(true);
+        if (!isMaster()) {
             state.masterPeriod(++masterPeriods);
         }
-        isMaster = true;
+        masterState.setMaster(true);
         state.lift(ServingState.REPLICA | ServingState.STALE);
-        node.becameMaster();
+        effects.becameMaster();
         LOG.log(Level.INFO, "MASTER MODE enabled: master in epoch {0} from position {1}", new Object[] {
             Long.toString(epoch), Long.toString(journal.end())
         });
@@ -336,23 +346,23 @@ public final class ShardRole {
 
     /// Tells a master which replicas it may count in strict mode: see [StrictAgreement]. A replica ignores the request.
     public AgreeReply agree(AgreeRequest request) {
-        return isMaster
+        return isMaster()
                 ? agreement
                         .agree(request, identity.nodeId())
-                        .setEpoch(masterEpoch)
+                        .setEpoch(masterEpoch())
                         .build()
                 : AgreeReply.getDefaultInstance();
     }
 
     /// Stops being the master. Returns when all writes in progress have ended.
     public void stepDown(String reason) {
-        isMaster = false;
+        masterState.setMaster(false);
         state.restrict(ServingState.REPLICA);
         state.lift(ServingState.FEW_REPLICAS | ServingState.NO_QUORUM);
-        node.awaitWrites();
+        effects.awaitWrites();
         long ended = state.masterPeriod();
         state.masterPeriod(0);
-        node.masterPeriodEnded(ended, reason);
+        effects.masterPeriodEnded(ended, reason);
         LOG.log(Level.INFO, "Stepped down as master at journal position {0}: {1}", new Object[] {
             Long.toString(journal.end()), reason
         });
@@ -361,8 +371,8 @@ public final class ShardRole {
     /// Steps down if a replica's `Hello` shows that it has promised an epoch newer than the one in which this node
     /// is the master.
     public void heard(Hello hello) {
-        if (isMaster && isNewer(hello)) {
-            node.holdCommands();
+        if (isMaster() && isNewer(hello)) {
+            effects.holdCommands();
             stepDown("a replica has promised epoch " + hello.getPromisedEpoch());
         }
     }
@@ -370,7 +380,7 @@ public final class ShardRole {
     /// Whether [#heard(Hello)] would make this node step down.
     public boolean isNewer(Hello hello) {
         return hello.getShardId().equals(identity.shardId())
-                && hello.getPromisedEpoch() > masterEpoch
+                && hello.getPromisedEpoch() > masterEpoch()
                 && Epochs.isPlausible(hello.getPromisedEpoch());
     }
 
@@ -386,9 +396,9 @@ public final class ShardRole {
         }
         // Connect even to the master of an older epoch: it learns of the promise from this node's Hello, and steps
         // down. Otherwise a failed election would leave this node without a master forever.
-        boolean mayIntroduce = !isMaster && !node.isFollowing() && !isOfOtherShard(request.getShardId());
+        boolean mayIntroduce = !isMaster() && !effects.isFollowing() && !isOfOtherShard(request.getShardId());
         if (refusal == null || (mayIntroduce && request.getEpoch() < identity.promisedEpoch())) {
-            node.follow(target);
+            followAssigned(target);
         }
         return FollowReply.newBuilder()
                 .setFollowing(refusal == null)
@@ -396,10 +406,27 @@ public final class ShardRole {
                 .build();
     }
 
+    /// Follows a master that the sentinels or the cluster map have named.
+    public void followAssigned(Master master) throws IOException {
+        effects.masterAssigned(master);
+        follow(master);
+    }
+
+    /// Follows a master, whatever this node did before.
+    public void follow(Master master) throws IOException {
+        if (effects.tryKeepLink(master)) {
+            return;
+        }
+        if (isMaster()) {
+            stepDown("this node is to follow " + master);
+        }
+        effects.startFollowing(master);
+    }
+
     /// Called if this node has begun an epoch by itself that the sentinels had given to another node. They can tell
     /// the data of the two apart only by the epoch. With a newer one, they undo this like any manual promotion.
     private void leaveSharedEpoch() throws IOException {
-        stepDown("another node is the master in epoch " + masterEpoch + ", too");
+        stepDown("another node is the master in epoch " + masterEpoch() + ", too");
         becomeMaster(nextEpoch(), ownCoordinator());
     }
 
@@ -412,20 +439,20 @@ public final class ShardRole {
         if (self.isAt(target)) {
             return "that node no longer exists, and this one has its address; the shard needs another master";
         }
-        if (isOfOtherShard(shard) && node.keys() > 0) {
+        if (isOfOtherShard(shard) && effects.keys() > 0) {
             return "this node has data of shard " + identity.shardId();
         }
         if (epoch < identity.promisedEpoch()) {
             return "epoch " + identity.promisedEpoch() + " is promised";
         }
-        if (isMaster && epoch <= masterEpoch) {
-            return "this node is the master in epoch " + masterEpoch;
+        if (isMaster() && epoch <= masterEpoch()) {
+            return "this node is the master in epoch " + masterEpoch();
         }
         return null;
     }
 
     /// Marks the node as not the master. Called when the node shuts down.
     public void close() {
-        isMaster = false;
+        masterState.setMaster(false);
     }
 }

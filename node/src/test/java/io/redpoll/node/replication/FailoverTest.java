@@ -137,7 +137,7 @@ class FailoverTest {
             a.call("SET key 1");
             assertEquals("OK", a.call("FAILOVER"));
             assertEquals("ERR FAILOVER already in progress.", a.call("FAILOVER"));
-            var shortPause = PauseRequest.newBuilder().setEpoch(a.member.role().masterEpoch());
+            var shortPause = PauseRequest.newBuilder().setEpoch(a.member.masterEpoch());
             assertEquals(
                     "a FAILOVER is in progress",
                     a.shard.pause(shortPause.build()).getReason());

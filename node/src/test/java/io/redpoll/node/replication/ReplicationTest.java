@@ -402,7 +402,7 @@ class ReplicationTest {
         var feed = a.member.feeds().nodes().getFirst();
         long afterSyncNs = feed.heardAtNs() + TimeUnit.MILLISECONDS.toNanos(900);
         Await.until("a later acknowledgement", Duration.ofSeconds(10), () -> {
-            feed.say(Publication.getDefaultInstance());
+            feed.publish(Publication.getDefaultInstance());
             return feed.heardAtNs() - afterSyncNs > 0;
         });
     }

@@ -327,6 +327,7 @@ class RestartFromOldFilesTest {
 
     /// Waits until the master has enough replicas to accept writes.
     private static void awaitStrict(TestNode master) {
-        TestNode.await("enough replicas", () -> master.member.strictState().equals("ok"));
+        TestNode.await(
+                "enough replicas", () -> master.member.checks().strictState().equals("ok"));
     }
 }

@@ -53,7 +53,7 @@ class StrictModeTest {
         replica = new FakeReplica(master);
         Await.until(
                 "the master counts its replica",
-                () -> master.member.strictState().equals("ok"));
+                () -> master.member.checks().strictState().equals("ok"));
     }
 
     @AfterEach
@@ -251,8 +251,9 @@ class StrictModeTest {
         assertSentinelsAreRemembered();
         agree(1, 1);
         replica.confirmUntil(
-                "the master misses a voter", () -> !master.member.strictState().equals("ok"));
-        assertEquals("waiting_for_sentinels", master.member.strictState());
+                "the master misses a voter",
+                () -> !master.member.checks().strictState().equals("ok"));
+        assertEquals("waiting_for_sentinels", master.member.checks().strictState());
         try (var writer = new TestClient(master.port)) {
             writer.send("SET key value");
             replica.awaitWrite("value");
@@ -266,12 +267,14 @@ class StrictModeTest {
 
     /// @param counted the replicas that the master may count
     private AgreeReply agree(long version, int strictReplicas, String... counted) {
-        return master.member.agree(AgreeRequest.newBuilder()
-                .setVotersVersion(version)
-                .setStrictReplicas(strictReplicas)
-                .addNodes(master.status().getNodeId())
-                .addAllNodes(List.of(counted))
-                .build());
+        return master.member
+                .requests()
+                .agree(AgreeRequest.newBuilder()
+                        .setVotersVersion(version)
+                        .setStrictReplicas(strictReplicas)
+                        .addNodes(master.status().getNodeId())
+                        .addAllNodes(List.of(counted))
+                        .build());
     }
 
     /// With `strict-replicas 2`, the sentinels can elect a single node on the other side of a partition. So the
@@ -281,7 +284,9 @@ class StrictModeTest {
         assertSentinelsAreRemembered();
         agree(1, 2, replica.nodeId());
         master.hasSentinels = false;
-        Await.until("two replicas are needed", () -> master.member.strictState().equals("waiting_for_sentinels"));
+        Await.until(
+                "two replicas are needed",
+                () -> master.member.checks().strictState().equals("waiting_for_sentinels"));
         try (var writer = new TestClient(master.port)) {
             writer.send("SET key value");
             replica.awaitWrite("value");

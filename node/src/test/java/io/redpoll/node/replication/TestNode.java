@@ -1,5 +1,6 @@
 package io.redpoll.node.replication;
 
+import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
 import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ClusterCommands;
@@ -7,6 +8,7 @@ import io.redpoll.node.cluster.NodeAnnouncement;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.command.CommandTable;
+import io.redpoll.node.command.Family;
 import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.ConfigFileException;
 import io.redpoll.node.config.JournalDirectives;
@@ -167,6 +169,7 @@ final class TestNode implements AutoCloseable {
                     identity,
                     new ShardMember.Address("127.0.0.1", port, port),
                     peers,
+                    new TlsContext(),
                     new LocalData(
                             state,
                             keyspace,
@@ -191,11 +194,12 @@ final class TestNode implements AutoCloseable {
                     disk,
                     new SecureRandom(),
                     timer,
+                    new WatchingSentinels(MonotonicClock.SYSTEM),
                     () -> hasSentinels);
             member.configure(StrictConfig.of(config));
             var users = new Users(new AclLog(() -> 0, session -> "", clock, new AuditLog()), () -> false);
             var kind = state.isClusterEnabled() ? PeerRights.ServerKind.CLUSTER_NODE : PeerRights.ServerKind.NODE;
-            dispatch.commands(CommandTable.of(
+            var families = new ArrayList<Family>(List.of(
                     new ClientCommands(sessions, users, keyspace.databases(), () -> false),
                     new SelectCommands(keyspace, state),
                     new StringCommands(() -> 512L << 20),
@@ -220,15 +224,13 @@ final class TestNode implements AutoCloseable {
                                     timer),
                             state::masterPeriod),
                     new DumpCommands(() -> RdbVersion.AUTO),
-                    new SyncCommands(member),
-                    new UpgradeCommands(peerServer, new PeerRights(kind, users, dispatch::table)),
-                    new ReplicationCommands(member, master -> {}, Thread::startVirtualThread, () -> false)));
+                    new UpgradeCommands(peerServer, new PeerRights(kind, users, dispatch::table))));
+            families.addAll(member.commands(master -> {}, null, otherKeys -> null));
+            dispatch.commands(CommandTable.of(families.toArray(Family[]::new)));
             member.start(recovery.start((_, _) -> {}));
             timer.scheduleWithFixedDelay(member::tick, 100, 100, TimeUnit.MILLISECONDS);
             expirer.start();
-            peerServer.offer(
-                    new ShardService(member, this::take, new WatchingSentinels(MonotonicClock.SYSTEM), null, null),
-                    new ReplicationGrpcService(member));
+            peerServer.offer(member.services(this::take, null, null).toArray(BindableService[]::new));
             server = new RespServer(
                     new ConfiguredLimits(config, keyspaceConfig, users),
                     1,
@@ -256,7 +258,7 @@ final class TestNode implements AutoCloseable {
     }
 
     MasterLink masterLink() {
-        return Objects.requireNonNull(member.masterLink());
+        return Objects.requireNonNull(member.currentRole().masterLink());
     }
 
     PromiseReply promise(long epoch, String coordinator) {

@@ -48,6 +48,7 @@ class ShardRoleTest {
         state = new ServingState(true, identity.nodeId());
         role = new ShardRole(
                 new EmptyNode(),
+                new MasterState(),
                 identity,
                 Master.at("localhost", 1),
                 journal,
@@ -120,7 +121,7 @@ class ShardRoleTest {
         assertEquals("another sentinel", identity.coordinator());
     }
 
-    private final class EmptyNode implements ShardRole.Node {
+    private final class EmptyNode implements ShardRole.Effects {
         @Override
         public void stopFollowing() {
             lastStepOfReplica.run();
@@ -176,6 +177,14 @@ class ShardRoleTest {
         public void becameMaster() {}
 
         @Override
-        public void follow(Master master) {}
+        public void masterAssigned(Master master) {}
+
+        @Override
+        public boolean tryKeepLink(Master master) {
+            return true;
+        }
+
+        @Override
+        public void startFollowing(Master master) {}
     }
 }

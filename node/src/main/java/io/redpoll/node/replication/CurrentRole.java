@@ -1,0 +1,88 @@
+package io.redpoll.node.replication;
+
+import io.redpoll.node.shard.FeedReceiver;
+import io.redpoll.node.shard.Master;
+import io.redpoll.node.shard.MasterState;
+import io.redpoll.node.shard.ReplicationChain;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// The role of this node at the moment, and its link to its master. Any thread may ask, without a lock.
+final class CurrentRole {
+    private final MasterState masterState;
+    private final MasterLinks links;
+    private final StandaloneRole standalone;
+    private final LocalData data;
+
+    CurrentRole(MasterState masterState, MasterLinks links, StandaloneRole standalone, LocalData data) {
+        this.masterState = masterState;
+        this.links = links;
+        this.standalone = standalone;
+        this.data = data;
+    }
+
+    boolean isMaster() {
+        return masterState.isMaster();
+    }
+
+    /// Whether clients are told that this node is a master. As in Redis, that is also so while it loads its data.
+    boolean isShownAsMaster() {
+        return standalone.isStartingAsMaster() || masterState.isMaster();
+    }
+
+    /// The master that a replica names to clients, even without a link. Its host is empty if none is known.
+    Master shownMaster() {
+        var link = links.current();
+        return link != null ? link.master() : Objects.requireNonNullElse(standalone.expectedMaster(), Master.at("", 0));
+    }
+
+    /// The link to the master; null if there is none.
+    @Nullable
+    MasterLink masterLink() {
+        return links.current();
+    }
+
+    /// Why this node is not linked to its master; empty if it is, or if it has none.
+    String linkError() {
+        var following = links.current();
+        return following == null ? "" : following.linkError();
+    }
+
+    /// Whether this node has all data of the shard: it is the master, or a replica that is connected to the
+    /// master.
+    boolean hasWholeData() {
+        var following = links.current();
+        return masterState.isMaster() || (following != null && following.link() == FeedReceiver.Link.CONNECTED);
+    }
+
+    /// Whether this node is connected to the master with this id, and has a copy of its data.
+    boolean isSyncedWith(String masterId) {
+        var following = links.current();
+        return following != null
+                && following.master().id().equals(masterId)
+                && following.link() == FeedReceiver.Link.CONNECTED
+                && following.isCaughtUp();
+    }
+
+    /// Whether this node is not in a cluster, was the last master that it knows of, and waits for an election or for
+    /// its result.
+    boolean awaitsElection() {
+        long epoch = data.journal().epochs().epoch();
+        boolean hasMaster = masterState.isMaster() || links.current() != null;
+        return !hasMaster
+                && epoch > 0
+                && epoch == masterState.epoch()
+                && !data.state().isClusterEnabled();
+    }
+
+    /// The source of the journal that replicas get from this node; null if this node cannot serve replicas now.
+    @Nullable
+    ReplicationChain upstream() {
+        if (masterState.isMaster()) {
+            return new ReplicationChain(masterState.epoch(), List.of());
+        }
+        var following = links.current();
+        return following == null ? null : following.upstream();
+    }
+}

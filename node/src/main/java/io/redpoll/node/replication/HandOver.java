@@ -1,0 +1,46 @@
+package io.redpoll.node.replication;
+
+import io.redpoll.node.shard.StrictGate;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/// The master's first step in a planned hand-over, for FAILOVER and for the sentinels: pauses writes, so that a
+/// replica can catch up. Safe for any thread.
+final class HandOver {
+    /// How long a hand-over waits for replicas to confirm earlier replies.
+    private static final long CONFIRMATION_NS_MAX = TimeUnit.MILLISECONDS.toNanos(300);
+
+    private final LocalData data;
+    private final Feeds feeds;
+    private final StrictGate gate;
+    private final FailoverPause failoverPause;
+
+    HandOver(LocalData data, Feeds feeds, StrictGate gate, FailoverPause failoverPause) {
+        this.data = data;
+        this.feeds = feeds;
+        this.gate = gate;
+        this.failoverPause = failoverPause;
+    }
+
+    /// Pauses writes. In strict mode, it also pauses reads, and waits until replicas have confirmed all
+    /// held replies. Otherwise clients whose replies are still held when this node steps down would get no reply.
+    ///
+    /// @param milliseconds the pause ends earlier if this node steps down, or by [#resumeWrites()]
+    /// @return false if the wait for a slow command was cancelled
+    boolean pauseWrites(long milliseconds, BooleanSupplier isCancelled) {
+        boolean isStrict = gate.config().isStrict();
+        failoverPause.pauseWrites(milliseconds, isStrict);
+        if (!data.awaitWrites(isCancelled)) {
+            return false;
+        }
+        feeds.quorum().askForAcknowledgements(data.time().nowNs());
+        if (isStrict) {
+            gate.awaitReplies(CONFIRMATION_NS_MAX);
+        }
+        return true;
+    }
+
+    void resumeWrites() {
+        failoverPause.endPause();
+    }
+}

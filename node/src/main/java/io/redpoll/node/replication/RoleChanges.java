@@ -1,0 +1,266 @@
+package io.redpoll.node.replication;
+
+import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.cluster.SlotMap;
+import io.redpoll.node.journal.AofLoadResult;
+import io.redpoll.node.journal.EpochTable;
+import io.redpoll.node.shard.Master;
+import io.redpoll.node.shard.NodeIdentity;
+import io.redpoll.node.shard.ShardAssignment;
+import io.redpoll.node.shard.ShardRole;
+import io.redpoll.proto.rpc.Hello;
+import io.redpoll.proto.rpc.Position;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Changes the role of this node for all causes other than an election or FAILOVER: the start, a new cluster map,
+/// REPLICAOF, CLUSTER RESET, and what the node learns from its master or its replicas.
+///
+/// [ShardRole] decides. Each change holds its monitor, and may wait for the disk and for the thread of the link,
+/// so none runs on an event loop.
+final class RoleChanges {
+    static final String HAS_KEYS = "CLUSTER RESET can't be called with master nodes containing keys";
+
+    private static final Logger LOG = Logger.getLogger(RoleChanges.class.getName());
+
+    /// How long a replica waits for the result of an election. SENTINEL RESET can make the sentinels forget it.
+    private static final long UNLINKED_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+
+    private final ShardRole role;
+    private final ShardAssignment assignment;
+    private final RoleEffects effects;
+    private final NodeIdentity identity;
+    private final LocalData data;
+    private final MasterLinks links;
+    private final StandaloneRole standalone;
+    private final ReplyGates gates;
+    private final LostWritesCheck lostWrites;
+    private final BooleanSupplier hasSentinels;
+
+    /// Guarded by the monitor of the role.
+    private StartFiles startFiles = StartFiles.NONE;
+
+    private volatile boolean isClosed;
+
+    /// @param hasSentinels whether any sentinel monitors this node
+    RoleChanges(
+            ShardRole role,
+            ShardAssignment assignment,
+            RoleEffects effects,
+            NodeIdentity identity,
+            LocalData data,
+            MasterLinks links,
+            StandaloneRole standalone,
+            ReplyGates gates,
+            LostWritesCheck lostWrites,
+            BooleanSupplier hasSentinels) {
+        this.role = role;
+        this.assignment = assignment;
+        this.effects = effects;
+        this.identity = identity;
+        this.data = data;
+        this.links = links;
+        this.standalone = standalone;
+        this.gates = gates;
+        this.lostWrites = lostWrites;
+        this.hasSentinels = hasSentinels;
+    }
+
+    /// Sets the first role. In a cluster there is none until the map or a sentinel gives one. Otherwise it is the
+    /// role before the restart, or the configured one.
+    ///
+    /// @param loaded what was found on disk; null without an append-only file
+    void start(@Nullable AofLoadResult loaded) throws IOException {
+        synchronized (role) {
+            startFiles = StartFiles.of(loaded, data, identity, gates.strictConfig());
+            links.caughtUp(startFiles.areComplete());
+            if (loaded != null && loaded.edited()) {
+                effects.noteEditedLog();
+            }
+            if (!data.state().isClusterEnabled()) {
+                gates.writeLease().awaitTerms();
+                standalone.resume(role, effects, loaded, gates.strictConfig());
+                if (!standalone.hasSentinels()) {
+                    gates.writeLease().forgetTerms();
+                } else if (loaded == null && role.isMaster()) {
+                    lostWrites.begin();
+                }
+            }
+        }
+    }
+
+    /// How far the files of this node reach, for an election. Empty if it follows a master, or if the sentinels
+    /// need not know. The caller holds the monitor of the role.
+    Optional<Position> filePosition() {
+        return links.current() == null
+                ? startFiles.endIfUnchanged(data, identity).or(this::endOfWritesIfNeeded)
+                : Optional.empty();
+    }
+
+    /// Empty if the journal's end, and whether this node is caught up, already tell the sentinels what it has.
+    private Optional<Position> endOfWritesIfNeeded() {
+        var end = data.endOfWrites();
+        boolean isEnding = data.state().is(ServingState.ENDING) && links.isCaughtUp();
+        return isEnding || !end.equals(data.position()) ? Optional.of(end) : Optional.empty();
+    }
+
+    /// Follows the master that the map names, if that is another node. The map alone never makes this node the
+    /// master.
+    void mapChanged(SlotMap map) {
+        synchronized (role) {
+            assignment.apply(map);
+            effects.holdCommandsWithoutMaster();
+            gates.strictGate().release(); // a replica may have become a voter
+        }
+    }
+
+    /// Deletes all data and leaves the shard. The cluster map does not have this node any more.
+    ///
+    /// @return null on success, otherwise the reason of the failure
+    @Nullable
+    String leaveShard() throws IOException, InterruptedException {
+        synchronized (role) {
+            if (data.state().slots().shardOfNode(identity.nodeId()) != null) {
+                return "this node was added to a cluster again";
+            }
+            if (role.isMaster()) {
+                role.stepDown("this node leaves the cluster");
+                if (data.keys() > 0) {
+                    return HAS_KEYS;
+                }
+            }
+            links.stop();
+            try (var buffer = new ReassemblyBuffer();
+                    var nothing = new FullSync(data, 0, EpochTable.EMPTY, buffer, 0, () -> false)) {
+                nothing.replace();
+            }
+            identity.leave();
+            links.caughtUp(false);
+            return null;
+        }
+    }
+
+    /// REPLICAOF: follows the server at an address, whatever data is here. Waits for the disk.
+    void replicaOf(String host, int port) throws IOException {
+        synchronized (role) {
+            role.follow(Master.at(host, port));
+        }
+    }
+
+    /// REPLICAOF NO ONE: becomes the master in a new epoch, and no longer waits for the sentinels that watched
+    /// this node before.
+    void promoteMyself() throws IOException {
+        synchronized (role) {
+            standalone.rememberSentinels(false);
+            gates.writeLease().forgetTerms();
+            gates.strictGate().release();
+            if (!role.isMaster()) {
+                links.stop();
+                role.becomeMaster(role.nextEpoch(), role.ownCoordinator());
+            }
+        }
+    }
+
+    /// Called when the master turns out to be of the other kind (Redpoll node or Redis server).
+    void replaceLink(MasterLink former, Master found) {
+        synchronized (role) {
+            if (!former.equals(links.current())) {
+                return;
+            }
+            try {
+                links.stop();
+                role.follow(found);
+            } catch (IOException e) {
+                LOG.log(Level.SEVERE, "Cannot follow " + found + ": writing this node's role to disk failed", e);
+            }
+        }
+    }
+
+    /// Steps down if a connecting replica reports a newer epoch, or has writes that this master has lost.
+    void replicaConnects(Hello hello) {
+        if (lostWrites.isOpen()) {
+            checkForLostWrites(hello);
+        }
+        if (role.isNewer(hello)) {
+            synchronized (role) {
+                role.heard(hello);
+            }
+        }
+    }
+
+    /// Makes a restarted master wait for an election if a replica may have newer data.
+    private void checkForLostWrites(Hello hello) {
+        synchronized (role) {
+            if (role.isMaster() && lostWrites.findsLostWrites(hello)) {
+                startFiles = StartFiles.of(null, data, identity, gates.strictConfig());
+                links.caughtUp(false);
+                effects.holdCommands();
+                role.stepDown(
+                        "a replica may have writes that this node has lost in its restart. The sentinels will elect a"
+                                + " master. If there are no sentinels, send REPLICAOF NO ONE to the node with the newest data");
+            }
+        }
+    }
+
+    /// Saves what has changed about the master and the sentinels, and reconnects if no sentinel names a master.
+    void tick() throws IOException {
+        var following = links.current();
+        if (following != null && following.hasReplaced()) {
+            noteReplaced(following);
+        }
+        if (!data.state().isClusterEnabled() && !standalone.hasSentinels() && hasSentinels.getAsBoolean()) {
+            noteSentinels();
+        }
+        if (isForgottenReplica()) {
+            followLastMaster();
+        }
+    }
+
+    private void noteReplaced(MasterLink following) throws IOException {
+        synchronized (role) {
+            if (following.equals(links.current())) {
+                following.replaced();
+                standalone.remember(role.masterEpoch(), following.master());
+            }
+        }
+    }
+
+    /// Whether an election has ended this replica's link, and no sentinel has named a master since.
+    private boolean isForgottenReplica() {
+        return !isClosed
+                && !data.state().isClusterEnabled()
+                && standalone.expectedMaster() != null
+                && links.isStoppedFor(UNLINKED_NS_MAX);
+    }
+
+    /// Connects as after a restart. If that master has become a replica, it names the new one.
+    private void followLastMaster() throws IOException {
+        synchronized (role) {
+            var last = standalone.expectedMaster();
+            if (last != null && isForgottenReplica()) {
+                role.follow(last.withId("").withoutReplacing());
+            }
+        }
+    }
+
+    private void noteSentinels() throws IOException {
+        synchronized (role) {
+            standalone.rememberSentinels(true);
+        }
+    }
+
+    /// Ends the role, because the node stops.
+    void close() {
+        synchronized (role) {
+            isClosed = true;
+            links.stop();
+            role.close();
+            links.closePsyncClient();
+        }
+    }
+}

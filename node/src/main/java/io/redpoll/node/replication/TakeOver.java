@@ -1,0 +1,71 @@
+package io.redpoll.node.replication;
+
+import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.shard.ShardRole;
+import io.redpoll.proto.rpc.LeadReply;
+import io.redpoll.proto.rpc.LeadRequest;
+import io.redpoll.proto.rpc.PromiseRequest;
+import io.redpoll.proto.rpc.TakeOverRequest;
+import java.io.IOException;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// The replica's side of FAILOVER: it becomes the master at the request of its master. [Failover] is the other
+/// side.
+final class TakeOver {
+    private final ShardRole role;
+    private final CurrentRole currentRole;
+    private final LocalData data;
+    private final BooleanSupplier hasSentinels;
+
+    /// @param hasSentinels whether any sentinel monitors this node
+    TakeOver(ShardRole role, CurrentRole currentRole, LocalData data, BooleanSupplier hasSentinels) {
+        this.role = role;
+        this.currentRole = currentRole;
+        this.data = data;
+        this.hasSentinels = hasSentinels;
+    }
+
+    /// Makes this replica the master, because its master has received FAILOVER. The request may be repeated.
+    LeadReply run(TakeOverRequest request) throws IOException {
+        synchronized (role) {
+            boolean hasBegun = data.journal().epochs().starts().stream()
+                    .anyMatch(start -> start.epoch() == request.getEpoch()
+                            && start.coordinator().equals(request.getCoordinator()));
+            if (hasBegun && role.isMaster()) {
+                return LeadReply.newBuilder().setPromoted(true).build();
+            }
+            var refusal = refusalOf(request);
+            if (refusal != null) {
+                return LeadReply.newBuilder().setReason(refusal).build();
+            }
+            var promise = role.promise(PromiseRequest.newBuilder()
+                    .setEpoch(request.getEpoch())
+                    .setCoordinator(request.getCoordinator())
+                    .build());
+            if (!promise.getGranted()) {
+                return LeadReply.newBuilder().setReason(promise.getReason()).build();
+            }
+            return role.becomeMaster(LeadRequest.newBuilder()
+                    .setEpoch(request.getEpoch())
+                    .setCoordinator(request.getCoordinator())
+                    .setIncarnation(promise.getIncarnation())
+                    .setPosition(promise.getPosition())
+                    .build());
+        }
+    }
+
+    private @Nullable String refusalOf(TakeOverRequest request) {
+        if (data.state().isClusterEnabled() || hasSentinels.getAsBoolean()) {
+            return "sentinels choose the master of this node";
+        }
+        if (data.state().is(ServingState.ENDING)) {
+            return ShardRole.ENDING;
+        }
+        if (!currentRole.isSyncedWith(request.getMasterId())
+                || Long.compareUnsigned(data.journal().end(), request.getOffset()) < 0) {
+            return "it is not connected to this master, or lacks writes";
+        }
+        return request.getEpoch() == role.nextEpoch() ? null : "its next epoch is " + role.nextEpoch();
+    }
+}
