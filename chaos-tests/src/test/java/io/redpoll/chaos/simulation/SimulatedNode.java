@@ -14,6 +14,7 @@ import io.redpoll.node.journal.Frame;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.journal.JournalException;
 import io.redpoll.node.journal.Rewrite;
+import io.redpoll.node.session.ReplyGate;
 import io.redpoll.node.shard.EpochTables;
 import io.redpoll.node.shard.Feed;
 import io.redpoll.node.shard.FeedReceiver;
@@ -424,7 +425,17 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         if (condition == null) {
             send.run();
         } else {
-            condition.whenMet(send, onLoss);
+            condition.whenMet(new ReplyGate.Waiter() {
+                @Override
+                public void conditionMet() {
+                    send.run();
+                }
+
+                @Override
+                public void replyLost() {
+                    onLoss.run();
+                }
+            });
         }
     }
 

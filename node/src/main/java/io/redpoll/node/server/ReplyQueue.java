@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// The replies that were not sent to a client yet. Replies that wait for a condition are held back, and a large
 /// one is sent in pieces, so that other clients of the event loop are served in between. Belongs to the event
 /// loop.
-final class ReplyQueue {
+final class ReplyQueue implements ReplyGate.Waiter {
     private static final int PIECE_BYTES = 128 * 1024;
 
     /// A buffer of at least this size is sent in pieces. It is freed on another thread, because the operating system is
@@ -53,7 +53,7 @@ final class ReplyQueue {
 
     private boolean isPieceLeaving;
 
-    /// The condition with which a callback is registered; null if there is none.
+    /// The condition with which this queue is registered as the waiter; null if there is none.
     private ReplyGate.@Nullable Condition awaited;
 
     private boolean isClosed;
@@ -139,8 +139,18 @@ final class ReplyQueue {
         var held = waiting.peek();
         if (held != null && held.condition() != null && !isPieceLeaving && awaited == null) {
             awaited = held.condition();
-            held.condition().whenMet(() -> loop.execute(this::release), channel::close);
+            held.condition().whenMet(this);
         }
+    }
+
+    @Override
+    public void conditionMet() {
+        loop.execute(this::release);
+    }
+
+    @Override
+    public void replyLost() {
+        channel.close();
     }
 
     private void release() {

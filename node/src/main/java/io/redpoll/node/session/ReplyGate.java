@@ -23,12 +23,20 @@ public interface ReplyGate {
     interface Condition {
         boolean isMet();
 
-        /// Runs a task, on any thread, once the condition is met.
-        ///
-        /// @param onLoss run instead if another node may take over without the data that the reply depends on
-        void whenMet(Runnable task, Runnable onLoss);
+        /// Tells a waiter, on any thread, once the condition is met or can never be met.
+        void whenMet(Waiter waiter);
 
-        /// Lets the tasks of [#whenMet] be dropped, because the client has disconnected.
+        /// Lets the waiter of [#whenMet] be dropped, because the client has disconnected.
         default void cancel() {}
+    }
+
+    /// The holder of a reply that waits for a [Condition]. Its methods are called on any thread, and must not block.
+    interface Waiter {
+        /// Called when the reply may be sent.
+        void conditionMet();
+
+        /// Called instead if another node may take over without the data that the reply depends on. The reply must
+        /// never be sent.
+        void replyLost();
     }
 }

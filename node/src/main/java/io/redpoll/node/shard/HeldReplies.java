@@ -22,7 +22,7 @@ final class HeldReplies {
         boolean isSafe(long position, long madeAtNs);
     }
 
-    private record Held(Reply reply, Runnable task, Runnable onLoss) {}
+    private record Held(Reply reply, ReplyGate.Waiter waiter) {}
 
     private final Rule rule;
     private final Queue<Held> waiting = new PriorityQueue<>(
@@ -53,7 +53,7 @@ final class HeldReplies {
                 safe.add(first);
             }
         }
-        safe.forEach(held -> held.task.run());
+        safe.forEach(held -> held.waiter.conditionMet());
     }
 
     /// Drops all waiting replies of a period as master, and later ones, because the period has ended and they can
@@ -65,7 +65,7 @@ final class HeldReplies {
             lost = List.copyOf(waiting);
             waiting.clear();
         }
-        lost.forEach(held -> held.onLoss.run());
+        lost.forEach(held -> held.waiter.replyLost());
     }
 
     boolean isEmpty() {
@@ -112,16 +112,16 @@ final class HeldReplies {
         }
 
         @Override
-        public void whenMet(Runnable task, Runnable onLoss) {
+        public void whenMet(ReplyGate.Waiter waiter) {
             boolean isLost;
             synchronized (waiting) {
                 isLost = !wasMet && masterPeriod <= endedMasterPeriod;
                 if (!isLost && !isCancelled) {
-                    waiting.add(new Held(this, task, onLoss));
+                    waiting.add(new Held(this, waiter));
                 }
             }
             if (isLost) {
-                onLoss.run();
+                waiter.replyLost();
             } else if (isMet()) { // the condition has just become true
                 release();
             }

@@ -78,16 +78,22 @@ public final class LeaseGate implements ReplyGate {
         }
 
         @Override
-        public void whenMet(Runnable task, Runnable onLoss) {
-            first.whenMet(
-                    () -> {
-                        if (second.isMet()) {
-                            task.run();
-                        } else {
-                            second.whenMet(task, onLoss);
-                        }
-                    },
-                    onLoss);
+        public void whenMet(Waiter waiter) {
+            first.whenMet(new Waiter() {
+                @Override
+                public void conditionMet() {
+                    if (second.isMet()) {
+                        waiter.conditionMet();
+                    } else {
+                        second.whenMet(waiter);
+                    }
+                }
+
+                @Override
+                public void replyLost() {
+                    waiter.replyLost();
+                }
+            });
         }
     }
 }

@@ -34,8 +34,8 @@ public final class StrictGate implements ReplyGate {
         }
 
         @Override
-        public void whenMet(Runnable task, Runnable onLoss) {
-            onLoss.run();
+        public void whenMet(Waiter waiter) {
+            waiter.replyLost();
         }
     };
 

@@ -2,6 +2,7 @@ package io.redpoll.node.shard;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.redpoll.node.session.ReplyGate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -16,7 +17,15 @@ class HeldRepliesTest {
         var held = new HeldReplies((_, _) -> isSafe.get());
         IntStream.range(0, 100).forEach(i -> {
             var reply = held.reply(1, i, 0);
-            reply.whenMet(() -> sent.add(i), () -> {});
+            reply.whenMet(new ReplyGate.Waiter() {
+                @Override
+                public void conditionMet() {
+                    sent.add(i);
+                }
+
+                @Override
+                public void replyLost() {}
+            });
             if (i != 7) {
                 reply.cancel();
             }
