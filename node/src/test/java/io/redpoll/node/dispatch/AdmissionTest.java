@@ -137,7 +137,7 @@ class AdmissionTest {
 
     @ParameterizedTest
     @MethodSource("rulesAndWays")
-    void writeIsRefusedHoweverItComes(Rule rule, Way way) {
+    void writeIsRefusedOnEveryPath(Rule rule, Way way) {
         var state = new ServingState(false, TwoNodes.SELF);
         var client = begin(dispatch(state));
         config.maxmemoryBytes(rule == Rule.NO_MEMORY ? 1 : 0);
@@ -165,7 +165,7 @@ class AdmissionTest {
     /// The rule begins to apply after the commands were queued.
     @ParameterizedTest
     @EnumSource(Rule.class)
-    void execIsRefusedIfItsWritesAre(Rule rule) {
+    void execIsRefusedIfWritesAreRefused(Rule rule) {
         var state = new ServingState(false, TwoNodes.SELF);
         var client = begin(dispatch(state));
         client.ask("MULTI");
@@ -181,7 +181,7 @@ class AdmissionTest {
 
     @ParameterizedTest
     @EnumSource(Way.class)
-    void oldKeysAreEvictedHoweverAWriteComes(Way way) {
+    void writeEvictsOldKeysOnEveryPath(Way way) {
         var client = begin(dispatch(new ServingState(false, TwoNodes.SELF)));
         var value = "x".repeat(4096);
         for (int i = 0; i < 2 * MEMORY_BYTES / value.length(); i++) {
@@ -196,7 +196,7 @@ class AdmissionTest {
 
     @ParameterizedTest
     @EnumSource(Way.class)
-    void writeWaitsWhileWritesArePausedHoweverItComes(Way way) {
+    void pausedWriteWaitsOnEveryPath(Way way) {
         var state = new ServingState(false, TwoNodes.SELF);
         var dispatch = dispatch(state);
         var client = begin(dispatch);
@@ -224,7 +224,7 @@ class AdmissionTest {
 
     @ParameterizedTest
     @EnumSource(Way.class)
-    void writeIsRedirectedHoweverItComes(Way way) {
+    void writeIsRedirectedOnEveryPath(Way way) {
         var state = new ServingState(true, TwoNodes.SELF);
         state.slots(TwoNodes.map(TwoNodes.SELF));
         var client = begin(dispatch(state));

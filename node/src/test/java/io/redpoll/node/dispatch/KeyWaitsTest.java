@@ -139,7 +139,7 @@ class KeyWaitsTest {
     }
 
     @Test
-    void whoWaitsForASlotThatAnotherServesIsSentThere() {
+    void blockedClientIsRedirectedWhenItsSlotMoves() {
         var state = new ServingState(true, TwoNodes.SELF);
         state.slots(TwoNodes.map(TwoNodes.SELF));
         var dispatch = dispatch(state);
@@ -171,7 +171,7 @@ class KeyWaitsTest {
     }
 
     @Test
-    void whoMindsIsToldThatAKeyIsGone() {
+    void clientThatNeedsItsKeyGetsAnErrorWhenItIsDeleted() {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         var watching = loop.client(dispatch);
         var other = loop.client(dispatch);
@@ -195,7 +195,7 @@ class KeyWaitsTest {
     }
 
     @Test
-    void whatIsAppliedFromAJournalWakesWhoWaits() {
+    void replayedWriteWakesBlockedClient() {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         var watching = loop.client(dispatch);
         assertEquals("", watching.ask("WATCHING foo"));
@@ -208,7 +208,7 @@ class KeyWaitsTest {
     }
 
     @Test
-    void whoIsServedWhenWritesGoOnAgainMissesNothing() {
+    void blockedClientIsServedWhenWritesResume() {
         var state = new ServingState(false, TwoNodes.SELF);
         var dispatch = dispatch(state);
         var waiting = loop.client(dispatch);
@@ -266,7 +266,7 @@ class KeyWaitsTest {
     }
 
     @Test
-    void whoHasGoneIsForgotten() {
+    void disconnectedClientIsRemovedFromTheQueues() {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         var waiting = loop.client(dispatch);
         assertEquals("", waiting.ask("BLPOP foo 1"));

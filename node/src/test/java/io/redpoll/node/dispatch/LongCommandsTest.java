@@ -18,7 +18,7 @@ class LongCommandsTest {
     private final LongCommands scripts = new LongCommands(state, new Pauses(state, new SlotLocks(), () -> {}));
 
     @Test
-    void theServerIsBusyWhileAScriptThatHoldsEverythingIsOverdue() {
+    void serverIsBusyWhileAnOverdueScriptLocksAllSlots() {
         var one = scripts.begin(false);
         var other = scripts.begin(true);
         one.overdue();
@@ -34,7 +34,7 @@ class LongCommandsTest {
 
     /// The script's timeout may fire while the script is ending.
     @Test
-    void whatHasEndedIsNotOverdue() {
+    void finishedScriptCannotBecomeOverdue() {
         var script = scripts.begin(true);
         script.end();
         script.overdue();
@@ -43,7 +43,7 @@ class LongCommandsTest {
     }
 
     @Test
-    void aLongCommandThatEndsWakesThoseWhoWaitedForItsSlots() {
+    void endOfALongCommandWakesClientsWaitingForItsSlots() {
         var locks = new SlotLocks();
         var workers = locks.forLongCommands();
         var pauses = new Pauses(state, locks, () -> {});
@@ -67,7 +67,7 @@ class LongCommandsTest {
 
     /// The slow command may release the slot just before the client begins to wait.
     @Test
-    void nobodyWaitsForASlotThatIsFree() {
+    void clientDoesNotWaitForAFreeSlot() {
         scripts.begin(false);
         var client = client();
         var pauses = new Pauses(state, new SlotLocks(), () -> {});

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class MonitorCommandsTest {
     @Test
-    void aMonitorSeesWhatOthersDo() {
+    void monitorSeesCommandsOfOtherClients() {
         transcript("""
                 > PING
                 < +PONG
@@ -42,7 +42,7 @@ class MonitorCommandsTest {
 
     /// Redis shows them.
     @Test
-    void argumentsOfACommandWhoseKeysAreWantedAreHidden() {
+    void argumentsOfCommandGetkeysAreRedacted() {
         transcriptOfOurs("""
                 > PING
                 < +PONG
@@ -55,7 +55,7 @@ class MonitorCommandsTest {
     }
 
     @Test
-    void transactionsAreSeenWhenTheyRun() {
+    void monitorSeesQueuedCommandsAtExec() {
         transcript("""
                 > PING
                 < +PONG
@@ -74,7 +74,7 @@ class MonitorCommandsTest {
     }
 
     @Test
-    void aScriptIsSeenBeforeWhatItDoes() {
+    void monitorSeesAScriptBeforeItsCommands() {
         transcript("""
                 > PING
                 < +PONG
@@ -88,7 +88,7 @@ class MonitorCommandsTest {
     }
 
     @Test
-    void aMonitorDoesNothingElseUntilItIsReset() {
+    void monitorCannotUseKeysUntilReset() {
         transcript("""
                 > MONITOR
                 < +OK

@@ -277,14 +277,14 @@ class MovingSlotTest {
     }
 
     @Test
-    void aKeyNamedTwiceIsOneKey() {
+    void repeatedKeyCountsOnce() {
         state.slots(map(OTHER, SELF));
         client.ask("ASKING");
         assertEquals("*2\r\n$-1\r\n$-1", client.ask("MGET {k}9 {k}9"));
     }
 
     @Test
-    void anExpiredKeyIsMissing() {
+    void expiredKeyCountsAsMissing() {
         assertEquals("+OK", client.ask("SET {k}1 1 PX 1"));
         long setMs = Clock.SYSTEM.nowMs();
         Await.until("the key has expired", () -> Clock.SYSTEM.nowMs() > setMs + 1);
@@ -307,7 +307,7 @@ class MovingSlotTest {
     }
 
     @Test
-    void aClientThatFollowedItsKeyStaysBlocked() {
+    void clientAdmittedByAskingStaysBlocked() {
         state.slots(map(OTHER, SELF));
         var blocked = loop.client(dispatch);
         assertEquals("+OK", blocked.ask("ASKING"));
@@ -326,7 +326,7 @@ class MovingSlotTest {
     /// the map, or they would run out of attempts. Nor may it admit them then, because the redirect may be from an
     /// earlier move.
     @Test
-    void aClientThatComesBeforeTheMapWaitsForIt() {
+    void redirectedClientWaitsForTheNewClusterMap() {
         state.slots(map(OTHER, null));
         assertEquals("+OK", client.ask("ASKING"));
         assertEquals("", client.ask("SET {k}1 1"));
@@ -340,7 +340,7 @@ class MovingSlotTest {
 
     /// After MOVED, a target that does not know yet that it is the owner would redirect the client back.
     @Test
-    void theOldOwnerSendsClientsOnByAskAtFirst() {
+    void formerOwnerRedirectsWithAskAtFirst() {
         state.slots(map(SELF, OTHER));
         var after = map(OTHER, null).map().toBuilder();
         after.getShardsBuilder(0)
@@ -398,7 +398,7 @@ class MovingSlotTest {
 
     /// The same as Valkey 9.1.2 with cluster-announce-client-ipv4 and -port.
     @Test
-    void clientsAreSentToTheAddressForClients() {
+    void redirectNamesTheAnnouncedClientAddress() {
         var entry = OTHER_NODE.toBuilder()
                 .setClientAddress(ClientAddress.newBuilder().setHost("outside").setPort(3))
                 .build();
@@ -420,7 +420,7 @@ class MovingSlotTest {
     }
 
     @Test
-    void askingDoesNotOpenTheCopyOfAnAtomicMigration() {
+    void askingGivesNoAccessDuringAnAtomicMigration() {
         var transfer = SlotTransfer.newBuilder()
                 .setSource(OTHER)
                 .setTarget(SELF)

@@ -48,7 +48,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void anErrorWhileQueueingAborts() {
+    void errorWhileQueueingAbortsTheTransaction() {
         transcript("""
                 > MULTI
                 < +OK
@@ -70,7 +70,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void anErrorWhileRunningDoesNot() {
+    void errorDuringExecDoesNotAbortTheTransaction() {
         transcript("""
                 > SET s text
                 < +OK
@@ -104,7 +104,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void aWatchedKeyThatAnotherChangedStopsExec() {
+    void execFailsIfAnotherClientChangedAWatchedKey() {
         transcript("""
                 > SET a 1
                 < +OK
@@ -130,7 +130,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void aWatchedKeyThatOneselfChangedStopsExecToo() {
+    void execFailsIfTheSameClientChangedAWatchedKey() {
         transcript("""
                 > WATCH a
                 < +OK
@@ -146,7 +146,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void aFlushChangesOnlyKeysThatAreThere() {
+    void flushAffectsOnlyWatchedKeysThatExist() {
         transcript("""
                 > WATCH none
                 < +OK
@@ -174,7 +174,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void anExchangeOfDatabasesChangesKeysThatAreInOneOfThem() {
+    void swapdbAffectsWatchedKeysThatExistInEitherDatabase() {
         transcript("""
                 > WATCH none k
                 < +OK
@@ -206,7 +206,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void everyKindOfChangeIsSeen() {
+    void watchDetectsEveryKindOfChange() {
         transcript("""
                 > MSET a 1 b 2 c 3
                 < +OK
@@ -246,7 +246,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void whatChangesNothingIsNoChange() {
+    void watchIgnoresWritesThatChangeNothing() {
         transcript("""
                 > SET a 1
                 < +OK
@@ -268,7 +268,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void unwatchForgets() {
+    void unwatchRemovesAllWatches() {
         transcript("""
                 > SET a 1
                 < +OK
@@ -302,7 +302,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void watchesAreOfADatabase() {
+    void watchAppliesToOneDatabase() {
         transcript("""
                 > WATCH a
                 < +OK
@@ -320,7 +320,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void aWatchedKeyThatExpiresStopsExec() {
+    void execFailsIfAWatchedKeyHasExpired() {
         transcript("""
                 > SET a 1 PX 200
                 > WATCH a
@@ -377,7 +377,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void whatMayNotRunWhenItIsDueIsDiscarded() {
+    void transactionIsDiscardedIfExecIsRefused() {
         transcript("""
                 > MULTI
                 < +OK
@@ -409,7 +409,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void whatNeedsMemoryIsDiscardedWhereThereIsNone() {
+    void transactionThatNeedsMemoryIsDiscardedIfMemoryIsFull() {
         transcript("""
                 > MULTI
                 < +OK
@@ -441,7 +441,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void whatNeedsFreshDataIsDiscardedOnAReplicaThatHasNone() {
+    void transactionThatNeedsFreshDataIsDiscardedOnAStaleReplica() {
         transcript("""
                 > CONFIG SET replica-serve-stale-data no
                 < +OK

@@ -480,7 +480,7 @@ class UnderestimatedWorkTest {
     }
 
     @Test
-    void briefLockIsNotTakenForThatOfAnOverdueScript() {
+    void shortLockIsNotMistakenForThatOfAnOverdueScript() {
         var script = dispatch.longCommands().begin(false);
         script.overdue();
         var client = loop.client(dispatch);

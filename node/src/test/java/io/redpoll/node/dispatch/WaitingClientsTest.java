@@ -74,7 +74,7 @@ class WaitingClientsTest {
     }
 
     @Test
-    void longErrorOfABlockedClientIsCut() {
+    void longErrorOfABlockedClientIsTruncated() {
         var group = "g".repeat(60_000);
         apply("XGROUP CREATE s " + group + " 0 MKSTREAM");
         var reader = loop.client(dispatch);
@@ -88,7 +88,7 @@ class WaitingClientsTest {
     }
 
     @Test
-    void outcomeStaysChargedUntilTheLoopHasReplied() {
+    void pendingOutcomeCountsTowardsItsLimitUntilTheReplyIsSent() {
         var client = loop.client(dispatch);
         var next = loop.client(dispatch);
 

@@ -58,7 +58,7 @@ class WorkersTest {
     }
 
     @Test
-    void theReplyIsWholeAndInItsPlaceAmongOthers() throws IOException {
+    void replyOfAnOffloadedCommandIsCompleteAndInOrder() throws IOException {
         peer.send("SET k v");
         peer.send("LRANGE list 0 -1");
         peer.send("GET k");
@@ -75,7 +75,7 @@ class WorkersTest {
 
     @Test
     @Rotates
-    void whatTheyStoreIsStoredAndJournalled() throws IOException {
+    void offloadedWritesAreStoredAndJournalled() throws IOException {
         assertEquals(":" + COUNT, peer.ask("SUNIONSTORE copy set set"));
         assertEquals(":" + COUNT, peer.ask("ZUNIONSTORE union 1 zset"));
         assertEquals(":" + COUNT, peer.ask("SORT list DESC STORE sorted"));
@@ -89,7 +89,7 @@ class WorkersTest {
     }
 
     @Test
-    void aTransactionAndAScriptRunThemThemselves() throws IOException {
+    void transactionsAndScriptsRunSlowCommandsInPlace() throws IOException {
         peer.ask("MULTI");
         peer.ask("LRANGE list 0 -1");
         peer.ask("SUNIONSTORE copy set set");
@@ -98,7 +98,7 @@ class WorkersTest {
     }
 
     @Test
-    void theyAreCountedOnceAndStandInTheSlowLog() throws IOException {
+    void offloadedCommandsAreCountedOnceAndAppearInTheSlowLog() throws IOException {
         peer.ask("CONFIG RESETSTAT");
         peer.ask("CONFIG SET slowlog-log-slower-than 0");
         peer.ask("LRANGE list 0 -1");
@@ -110,7 +110,7 @@ class WorkersTest {
     }
 
     @Test
-    void errorsAreThoseOfTheCommand() throws IOException {
+    void offloadedCommandRepliesWithItsUsualErrors() throws IOException {
         assertEquals(
                 "-ERR One or more scores can't be converted into double",
                 peer.ask("RPUSH list x").startsWith(":") ? peer.ask("SORT list") : "");
@@ -118,7 +118,7 @@ class WorkersTest {
     }
 
     @Test
-    void noRepliesAreNoReplies() throws IOException {
+    void clientReplySkipSuppressesOffloadedReplies() throws IOException {
         peer.send("CLIENT REPLY SKIP");
         peer.send("LRANGE list 0 -1");
         peer.send("LLEN list");
@@ -127,7 +127,7 @@ class WorkersTest {
 
     @Test
     @Needs(TIME)
-    void aClientThatLeavesMeanwhileLeavesNothingBehind() throws IOException {
+    void disconnectDuringAnOffloadedCommandLeaksNothing() throws IOException {
         for (int i = 0; i < 20; i++) {
             try (var leaving = new RespClient(node.port())) {
                 leaving.send("SORT list ALPHA");
@@ -139,7 +139,7 @@ class WorkersTest {
 
     /// BLMPOP moves to a worker thread to remove many elements. If several clients do so at once, only one gets them.
     @Test
-    void clientThatFindsNothingLeftBlocks() throws IOException {
+    void offloadedCommandBlocksIfItsKeyWasEmptied() throws IOException {
         try (var other = new RespClient(node.port());
                 var producer = new RespClient(node.port())) {
             for (int i = 0; i < 5; i++) {
@@ -228,7 +228,7 @@ class WorkersTest {
 
     /// Compiling a long script, or loading a library, needs no lock.
     @Test
-    void longScriptsAreCompiledElsewhere() throws IOException {
+    void longScriptsAreCompiledOffTheEventLoop() throws IOException {
         var text = "return 1" + " ".repeat(100_000);
         assertEquals(":1", peer.ask("EVAL \"" + text + "\" 0"));
         assertEquals(":1", peer.ask("EVAL_RO \"" + text + "\" 1 k"));
