@@ -78,7 +78,7 @@ final class DispatchParts implements AutoCloseable {
         // A virtual thread could wait for a carrier while the journal fills the memory.
         journal.file()
                 .onCongestion(
-                        () -> Thread.ofPlatform().name("slow disk").daemon().start(disk::reassess));
+                        () -> Thread.ofPlatform().name("slow disk").daemon().start(disk::update));
     }
 
     /// Stops the worker threads, once the slow commands in progress have ended.

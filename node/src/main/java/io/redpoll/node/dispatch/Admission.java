@@ -41,8 +41,8 @@ public final class Admission {
         if (!session.isAuthenticated() && !command.has(Flag.NO_AUTH)) {
             return CommandException.NO_AUTH;
         }
-        var forbidden =
-                forbidden(call, session.isQueueing() ? Authorization.Context.MULTI : Authorization.Context.TOPLEVEL);
+        var forbidden = checkPermissions(
+                call, session.isQueueing() ? Authorization.Context.MULTI : Authorization.Context.TOPLEVEL);
         if (forbidden != null) {
             return forbidden;
         }
@@ -50,7 +50,7 @@ public final class Admission {
             return CommandException.NOT_IN_MULTI;
         }
         if (session.subscriptions().isSubscriber()) {
-            var refused = whileSubscribed(command, session);
+            var refused = checkSubscriber(command, session);
             if (refused != null) {
                 return refused;
             }
@@ -62,16 +62,16 @@ public final class Admission {
         }
         return (state.restrictions() & ~ServingState.CLUSTER) == 0 || session.caller() == Caller.MASTER
                 ? null
-                : whileRestricted(command, session, state);
+                : checkRestrictions(command, session, state);
     }
 
     /// Whether the session's user lacks the permission to run the command on these keys and channels. Checked when the
     /// command is received, and again if it runs later, as in EXEC or after blocking.
-    static @Nullable CommandException forbidden(Call call, Authorization.Context context) {
+    static @Nullable CommandException checkPermissions(Call call, Authorization.Context context) {
         return Authorization.refusal(call, context);
     }
 
-    private static @Nullable CommandException whileRestricted(Command command, Session session, ServingState state) {
+    private static @Nullable CommandException checkRestrictions(Command command, Session session, ServingState state) {
         if (state.is(ServingState.BUSY) && !command.has(Flag.ALLOW_BUSY) && !session.isOffloaded()) {
             return CommandException.BUSY;
         }
@@ -95,7 +95,7 @@ public final class Admission {
         // A node has no role while it loads its files at the start.
         if (state.is(ServingState.REPLICA)
                 && !(state.is(ServingState.LOADING) && state.master().isEmpty())) {
-            var refused = onReplica(command, session, state);
+            var refused = checkOnReplica(command, session, state);
             if (refused != null) {
                 return refused;
             }
@@ -140,7 +140,7 @@ public final class Admission {
     /// On a replica outside a cluster: redirects clients that announced CLIENT CAPA redirect, also for reads unless
     /// they sent READONLY, and refuses writes of other clients. In a cluster, routing redirects clients to the
     /// master.
-    private static @Nullable CommandException onReplica(Command command, Session session, ServingState state) {
+    private static @Nullable CommandException checkOnReplica(Command command, Session session, ServingState state) {
         boolean isRedirected = session.options().followsRedirects()
                 && command.isRead
                 && !session.options().isReadonly();
@@ -157,7 +157,7 @@ public final class Admission {
     }
 
     /// Refuses ordinary commands of a RESP2 subscriber, which could not distinguish their replies from messages.
-    private static @Nullable CommandException whileSubscribed(Command command, Session session) {
+    private static @Nullable CommandException checkSubscriber(Command command, Session session) {
         if (session.reply().protocol() >= 3) {
             return null;
         }
@@ -211,7 +211,7 @@ public final class Admission {
     /// The rules for a script as a whole. They apply only to scripts that declare their flags.
     ///
     /// @param hasRoom whether there is memory for writes
-    static @Nullable CommandException ofScript(Bounds bounds, ServingState state, boolean hasRoom) {
+    static @Nullable CommandException checkScript(Bounds bounds, ServingState state, boolean hasRoom) {
         var flags = bounds.flags();
         if (!flags.isDeclared()) {
             return null;
@@ -246,7 +246,7 @@ public final class Admission {
     /// @param hasRoom whether there is memory for writes, or the script has written already
     /// @param isExempt whether to allow the command although it is forbidden in scripts (DEBUG
     ///     SET-DISABLE-DENY-SCRIPTS)
-    static @Nullable CommandException inScript(
+    static @Nullable CommandException checkScriptCommand(
             Command command, int arguments, Bounds bounds, int restrictions, boolean hasRoom, boolean isExempt) {
         if (!command.accepts(arguments)) {
             return CommandException.SCRIPT_WRONG_ARITY;

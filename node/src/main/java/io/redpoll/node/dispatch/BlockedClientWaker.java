@@ -132,22 +132,22 @@ final class BlockedClientWaker {
         mayWrite = !state.is(ServingState.REPLICA | ServingState.LOADING);
         roundBeganNs = System.nanoTime();
         triedCount = 0;
-        resume();
+        resumeStreamReplyTimer();
         for (var queue = ready.poll(); queue != null; queue = ready.poll()) {
             serveClients(queue, nowMs);
         }
-        pause();
+        pauseStreamReplyTimer();
     }
 
     private void serveClients(KeyWaits.Queue queue, long nowMs) {
-        pointAt(queue);
+        selectKey(queue);
         for (var entry = waits.first(queue); entry != null; entry = waits.after(entry)) {
             if (entry.wait.awaited().type() == Type.STREAM && streamReplyNs > STREAM_REPLY_NS_MAX) {
                 waits.retrySoon(queue);
                 return;
             }
             if (++triedCount > ON_LOOP_CLIENTS_MIN
-                    && !held.isPatient()
+                    && !held.waitsWithoutTimeout()
                     && System.nanoTime() - roundBeganNs > ON_LOOP_NS_MAX) {
                 workers.serve(queue);
                 return;
@@ -159,13 +159,13 @@ final class BlockedClientWaker {
         }
     }
 
-    private void resume() {
+    private void resumeStreamReplyTimer() {
         if (streamReplyNs > 0) {
             streamReplyNs = Math.max(0, streamReplyNs - STREAM_REPLY_NS_PER_NS * (System.nanoTime() - pausedNs));
         }
     }
 
-    private void pause() {
+    private void pauseStreamReplyTimer() {
         if (streamReplyNs > 0) {
             pausedNs = System.nanoTime();
         }
@@ -173,13 +173,13 @@ final class BlockedClientWaker {
 
     /// Serves one client from a key that it has [deferred][KeyWait#defer]. On entry, this thread holds no locks.
     void serveDeferred(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
-        pointAt(queue);
-        resume();
+        selectKey(queue);
+        resumeStreamReplyTimer();
         serve(wait, queue, nowMs);
-        pause();
+        pauseStreamReplyTimer();
     }
 
-    private void pointAt(KeyWaits.Queue queue) {
+    private void selectKey(KeyWaits.Queue queue) {
         keyBytes.truncate(0);
         keyBytes.plain(queue.key);
         key.point(keyBytes.address(), keyBytes.size());
@@ -191,8 +191,8 @@ final class BlockedClientWaker {
             return false;
         }
         int type = type(queue.db, nowMs);
-        boolean fails = wait.awaited().failsWithoutKey();
-        if ((fails || type == wait.awaited().type()) && !holdsAll(wait)) {
+        boolean failsWithoutKey = wait.awaited().failsWithoutKey();
+        if ((failsWithoutKey || type == wait.awaited().type()) && !holdsAll(wait)) {
             if (!hold(wait, queue)) {
                 return false;
             }
@@ -205,7 +205,7 @@ final class BlockedClientWaker {
             return false; // the key is an old copy, and its clients are about to be redirected
         }
         if (type != wait.awaited().type()) {
-            if (!fails) {
+            if (!failsWithoutKey) {
                 return type != Type.NONE || waits.failsOnDeletion(queue);
             }
             var redirect = redirect(wait);
@@ -236,7 +236,7 @@ final class BlockedClientWaker {
 
     /// Whether a blocked client's command is running on an event loop, and can start again on a worker thread.
     boolean mayMove() {
-        return isServing && !held.isPatient() && access.changes() == 0;
+        return isServing && !held.waitsWithoutTimeout() && access.changes() == 0;
     }
 
     private int type(int db, long nowMs) {
@@ -305,7 +305,7 @@ final class BlockedClientWaker {
         session.dependencies().writtenPosition(0);
         session.delegation().workFor(wait.session());
         call.begin(session, wait.command(), requests, 0);
-        var forbidden = Admission.forbidden(call, Authorization.Context.TOPLEVEL);
+        var forbidden = Admission.checkPermissions(call, Authorization.Context.TOPLEVEL);
         if (forbidden != null) {
             throw forbidden;
         }

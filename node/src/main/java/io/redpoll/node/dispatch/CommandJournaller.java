@@ -38,7 +38,7 @@ final class CommandJournaller {
     private final long groupBytesMax;
     private final RespWriter text = new RespWriter(ByteBufAllocator.DEFAULT);
     private final RespWriter group = new RespWriter(ByteBufAllocator.DEFAULT);
-    private final MemoryReservation groupRoom = new MemoryReservation(MemoryCeiling.PROCESS);
+    private final MemoryReservation groupReservation = new MemoryReservation(MemoryCeiling.PROCESS);
     private long promisedBytes;
     private boolean grouping;
     private int groupDb;
@@ -255,7 +255,7 @@ final class CommandJournaller {
         }
         // A replica needs a second copy, besides the one that is promised to the journal.
         // Only clients reserve it: the commands of a master would wait for their own reservation.
-        if (call.session().delegation().origin().caller() == Caller.CLIENT && !groupRoom.tryGrow(bytes)) {
+        if (call.session().delegation().origin().caller() == Caller.CLIENT && !groupReservation.tryGrow(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
     }
@@ -277,9 +277,9 @@ final class CommandJournaller {
     /// @return position of its end; 0 if nothing was changed
     long endGroup() {
         grouping = false;
-        groupRoom.grow(promisedBytes); // keeps other clients from the room during the copy
+        groupReservation.grow(promisedBytes); // keeps other clients from the room during the copy
         promise(0);
-        try (groupRoom) {
+        try (groupReservation) {
             long position = groupCount == 0 ? 0 : append(groupDb, groupSlot, groupCount, group.address(), group.size());
             group.clear();
             return position;

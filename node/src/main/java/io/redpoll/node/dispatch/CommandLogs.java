@@ -57,7 +57,7 @@ public final class CommandLogs {
     }
 
     /// Writes an administrative command that has run to the audit log.
-    void administered(Call call) {
+    void writeAuditEntry(Call call) {
         var log = audit;
         if (log != null) {
             log.ran(call.session().delegation().origin(), arguments(call));
@@ -72,7 +72,7 @@ public final class CommandLogs {
     ///
     /// @param nowNs the value of `System.nanoTime()`
     @Nullable
-    HotKeys searched(long nowNs) {
+    HotKeys runningHotKeySearch(long nowNs) {
         var search = hotKeys.get();
         return search != null && search.goesOn(nowNs) ? search : null;
     }
@@ -83,7 +83,7 @@ public final class CommandLogs {
             long requestBytes,
             long replyBytes,
             long latencyNs,
-            boolean tracks,
+            boolean tracksLatency,
             long slowMax,
             long requestsMax,
             long repliesMax) {
@@ -117,7 +117,7 @@ public final class CommandLogs {
     ///
     /// @param session the client's session
     /// @param amount the duration in microseconds, or the size in bytes
-    void note(CommandLog log, Call call, Session session, long amount, long max) {
+    void add(CommandLog log, Call call, Session session, long amount, long max) {
         log.add(
                 clock.nowMs() / 1000,
                 amount,
@@ -137,13 +137,13 @@ public final class CommandLogs {
             if (kept < count && i == kept - 1) {
                 arguments.add(ascii("... (" + (count - kept + 1) + " more arguments)"));
             } else {
-                arguments.add(call.isSecret(i) ? REDACTED : cut(call, i));
+                arguments.add(call.isSecret(i) ? REDACTED : truncate(call, i));
             }
         }
         return arguments;
     }
 
-    private static byte[] cut(Call call, int index) {
+    private static byte[] truncate(Call call, int index) {
         var argument = call.at(index);
         if (argument.length() <= ARGUMENT_BYTES_MAX) {
             return argument.toBytes();

@@ -40,7 +40,7 @@ final class CommandTimer {
     private Limits limits = Limits.NONE;
 
     /// The search for hot keys that is running; null if there is none.
-    private @Nullable HotKeys searched;
+    private @Nullable HotKeys hotKeySearch;
 
     /// The cost of commands for each slot; null if it is not counted.
     private @Nullable SlotCounters slots;
@@ -70,7 +70,7 @@ final class CommandTimer {
     void begin() {
         limits = logs.limits();
         sinceNs = System.nanoTime();
-        searched = logs.searched(sinceNs);
+        hotKeySearch = logs.runningHotKeySearch(sinceNs);
         slots = counters.ofSlots();
     }
 
@@ -79,20 +79,20 @@ final class CommandTimer {
     /// @param before the previous call
     void next(Command command, @Nullable Call before) {
         if (pendingCount > 0 && command.id() >= 0 && !isQuick[command.id()]) {
-            settle(before);
+            endMeasurement(before);
         }
     }
 
     /// Called after a command has run and written its reply.
     ///
     /// @param bytes the size of the request
-    /// @param replied the size of the reply, in bytes
-    void ran(Command command, Call call, long bytes, int replied, boolean failed) {
+    /// @param replyBytes the size of the reply, in bytes
+    void ran(Command command, Call call, long bytes, int replyBytes, boolean failed) {
         int id = command.id();
         if (!isQuick[id]) {
             limits = logs.limits(); // read again, because this command may be the CONFIG SET that changes them
             if (command.has(Flag.ADMIN)) {
-                logs.administered(call);
+                logs.writeAuditEntry(call);
             }
         }
         if (failed) {
@@ -102,27 +102,27 @@ final class CommandTimer {
             int slot = slotOf(command, call);
             pendingSlots[pendingCount] = slot;
             if (slot != Frame.NO_SLOT) {
-                slots.moved(slot, bytes, replied);
+                slots.moved(slot, bytes, replyBytes);
             }
         }
         pending[pendingCount++] = id;
-        pendingBytes += bytes + replied;
-        if (searched != null) {
-            addTo(searched, command, call, settle(call), bytes + replied);
+        pendingBytes += bytes + replyBytes;
+        if (hotKeySearch != null) {
+            addToHotKeySearch(hotKeySearch, command, call, endMeasurement(call), bytes + replyBytes);
         } else if (!isQuick[id]
                 || pendingCount == SHARED_MAX
                 || pendingBytes > QUICK_BYTES_MAX
                 || limits.slowNs() < EXACT_BELOW_NS) {
-            settle(call);
+            endMeasurement(call);
         }
-        if (bytes >= limits.requestBytes() || replied >= limits.replyBytes()) {
-            noteSize(command, call, bytes, replied);
+        if (bytes >= limits.requestBytes() || replyBytes >= limits.replyBytes()) {
+            logIfLarge(command, call, bytes, replyBytes);
         }
         if (monitors.any() && !command.has(Flag.SKIP_MONITOR)) {
-            monitors.show(command, call);
+            monitors.broadcast(command, call);
         }
         if (!isQuick[id]) {
-            searched = logs.searched(sinceNs);
+            hotKeySearch = logs.runningHotKeySearch(sinceNs);
         }
     }
 
@@ -140,7 +140,7 @@ final class CommandTimer {
     }
 
     /// Adds a command's cost to the search for hot keys. A script's cost is attributed to its declared keys.
-    private void addTo(HotKeys search, Command command, Call call, long tookNs, long bytes) {
+    private void addToHotKeySearch(HotKeys search, Command command, Call call, long tookNs, long bytes) {
         if (depth == 0) {
             search.ran(tookNs, bytes);
         }
@@ -152,9 +152,9 @@ final class CommandTimer {
     }
 
     /// Shows a command to MONITOR clients now, so that it appears before the commands that it runs.
-    void monitored(Call call) {
+    void showToMonitors(Call call) {
         if (monitors.any()) {
-            monitors.show(call.command(), call);
+            monitors.broadcast(call.command(), call);
         }
     }
 
@@ -172,9 +172,9 @@ final class CommandTimer {
     /// @param tookNs how long it ran; as in Redis, the time for which it was blocked does not count
     void served(Command command, Call call, Session session, long tookNs) {
         counters.enterEpoch();
-        counters.ofCommands.waited(command.id(), tookNs, limits.tracks());
+        counters.ofCommands.waited(command.id(), tookNs, limits.tracksLatency());
         if (tookNs >= limits.slowNs() && !command.has(Flag.SKIP_SLOWLOG)) {
-            logs.note(logs.slow, call, session, tookNs / 1000, limits.slowMax());
+            logs.add(logs.slow, call, session, tookNs / 1000, limits.slowMax());
         }
     }
 
@@ -202,7 +202,7 @@ final class CommandTimer {
     /// @param last the call of that command
     void end(@Nullable Call last) {
         if (pendingCount > 0) {
-            settle(last);
+            endMeasurement(last);
         }
     }
 
@@ -216,7 +216,7 @@ final class CommandTimer {
     /// @return the current time, by `System.nanoTime()`
     long now() {
         if (pendingCount > 0) {
-            settle(null);
+            endMeasurement(null);
         } else {
             sinceNs = System.nanoTime();
         }
@@ -224,13 +224,14 @@ final class CommandTimer {
     }
 
     /// @return nanoseconds since the measurement began
-    private long settle(@Nullable Call last) {
+    private long endMeasurement(@Nullable Call last) {
         long now = System.nanoTime();
         long took = now - sinceNs;
         sinceNs = now;
         int count = pendingCount;
         long each = count == 1 ? took : took / count;
-        boolean track = limits.tracks() && (last == null || !last.session().isWaiting());
+        boolean track =
+                limits.tracksLatency() && (last == null || !last.session().isWaiting());
         counters.enterEpoch();
         counters.commands += count;
         boolean isBlocked = last != null && last.session().waiting() instanceof KeyWait;
@@ -247,31 +248,31 @@ final class CommandTimer {
         pendingCount = 0;
         pendingBytes = 0;
         if (last != null && (took >= limits.slowNs() || took >= limits.latencyNs())) {
-            noteTime(last, took);
+            logIfSlow(last, took);
         }
         return took;
     }
 
-    private void noteTime(Call call, long tookNs) {
+    private void logIfSlow(Call call, long tookNs) {
         if (call.session().isWaiting()) {
             return;
         }
         var command = call.command();
         logs.latency.took(command.has(Flag.FAST) ? "fast-command" : "command", tookNs);
         if (tookNs >= limits.slowNs() && !command.has(Flag.SKIP_SLOWLOG)) {
-            logs.note(logs.slow, call, call.session(), tookNs / 1000, limits.slowMax());
+            logs.add(logs.slow, call, call.session(), tookNs / 1000, limits.slowMax());
         }
     }
 
-    private void noteSize(Command command, Call call, long bytes, int replied) {
+    private void logIfLarge(Command command, Call call, long bytes, int replyBytes) {
         if (command.has(Flag.SKIP_SLOWLOG)) {
             return;
         }
         if (bytes >= limits.requestBytes()) {
-            logs.note(logs.largeRequests, call, call.session(), bytes, limits.requestsMax());
+            logs.add(logs.largeRequests, call, call.session(), bytes, limits.requestsMax());
         }
-        if (replied >= limits.replyBytes()) {
-            logs.note(logs.largeReplies, call, call.session(), replied, limits.repliesMax());
+        if (replyBytes >= limits.replyBytes()) {
+            logs.add(logs.largeReplies, call, call.session(), replyBytes, limits.repliesMax());
         }
     }
 

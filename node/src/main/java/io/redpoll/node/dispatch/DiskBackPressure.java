@@ -24,7 +24,7 @@ public final class DiskBackPressure {
     }
 
     /// Called when [FileProgress#isCongested()] has changed.
-    public synchronized void reassess() {
+    public synchronized void update() {
         boolean isBehind = journal.file().isCongested();
         if (isBehind == state.is(ServingState.DISK_BEHIND)) {
             return;

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 /// have the rules of each step.
 public final class Dispatcher implements Runner, ClientLoop {
     /// Prefetching is not worth it for a single command.
-    private static final int TOUCH_MIN = 2;
+    private static final int PREFETCH_KEYS_MIN = 2;
 
     /// A batch ends early when its replies are larger than this, so that they are sent before more are made.
     private static final int BATCH_REPLY_BYTES_MAX = 256 * 1024;
@@ -53,7 +53,7 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// The argument limit for commands that cannot move to a worker thread. CLUSTER ADDSLOTS needs one argument per
     /// slot.
-    private static final int ARGUMENTS_OF_STAYING_MAX = 20_000;
+    private static final int UNMOVABLE_ARGUMENTS_MAX = 20_000;
 
     /// Errors in the commands of another server are only logged, and no limit applies to all those of a transaction.
     private static final int LOGGED_ERROR_BYTES_MAX = 256;
@@ -86,15 +86,15 @@ public final class Dispatcher implements Runner, ClientLoop {
     private final LoopHandoff handoff;
     private final ReadyKeys ready;
     private final Execution execution;
-    private final BlockedClientWaker blocked;
-    private final DispatcherServices control;
+    private final BlockedClientWaker waker;
+    private final DispatcherServices services;
     private final SessionWatches watchedKeys;
     private final TransactionDispatcher transactions;
     private final Router router;
     private final MemoryBackPressure memory;
     private final TurnLimit turnLimit = new TurnLimit();
 
-    private @Nullable Call current;
+    private @Nullable Call currentCall;
 
     /// Null except on a worker thread, while it runs a client's command.
     private @Nullable CommandOrigin origin;
@@ -106,11 +106,11 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// Size of the reply buffer before the current command. Its reply can be removed by truncating the buffer to this
     /// size.
-    private int mark;
+    private int replyStart;
 
     private Command[] commands = new Command[64];
     private Slice[] keys = new Slice[0];
-    private Slice[] touched = new Slice[64];
+    private Slice[] prefetchedKeys = new Slice[64];
     private long nowMs;
     private long batchBeganNs;
     private long evictionFailedNs = System.nanoTime() - EVICTION_RETRY_NS;
@@ -140,17 +140,17 @@ public final class Dispatcher implements Runner, ClientLoop {
         this.invalidator = notifier.invalidator();
         this.timer = new CommandTimer(counters, shared.logs(), shared.monitors(), table);
         this.access = keyspace.access();
-        var recorder = new CommandJournaller(shared.journal());
+        var journaller = new CommandJournaller(shared.journal());
         this.held = new HeldSlots(keyspace.locks(), longCommands);
         this.handoff = new LoopHandoff(longCommands, standbys, held);
         var moving = new MovingKeys(access, inTransit);
         this.router = new Router(state, shared.journal(), held, moving, inTransit);
         this.memory = new MemoryBackPressure(keyspace.evictionLimit());
         this.execution = new Execution(
-                state, keyspace, notifications, waits, longCommands, access, held, recorder, notifier, counters);
+                state, keyspace, notifications, waits, longCommands, access, held, journaller, notifier, counters);
         this.watchedKeys = new SessionWatches(state, shared.observers().watches(), access, held);
         this.transactions = new TransactionDispatcher(
-                this, state, notifications, access, held, router, handoff, recorder, timer, watchedKeys, moving);
+                this, state, notifications, access, held, router, handoff, journaller, timer, watchedKeys, moving);
         var scripts = new ScriptDispatcher(
                 this,
                 timer,
@@ -163,7 +163,7 @@ public final class Dispatcher implements Runner, ClientLoop {
                 held,
                 router,
                 handoff);
-        this.control = new DispatcherServices(
+        this.services = new DispatcherServices(
                 this,
                 state,
                 keyspace,
@@ -172,7 +172,7 @@ public final class Dispatcher implements Runner, ClientLoop {
                 shared.flushCount(),
                 timer,
                 access,
-                recorder,
+                journaller,
                 held,
                 router,
                 handoff,
@@ -180,13 +180,13 @@ public final class Dispatcher implements Runner, ClientLoop {
                 watchedKeys,
                 transactions,
                 scripts);
-        this.blocked = new BlockedClientWaker(
+        this.waker = new BlockedClientWaker(
                 state,
                 waits,
                 inTransit,
                 longCommands,
                 workers,
-                control,
+                services,
                 access,
                 held,
                 invalidator,
@@ -198,11 +198,11 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     @Override
     public void releaseCachedBlocks() {
-        ofLoop().access.releaseCachedBlocks();
+        currentLoopDispatcher().access.releaseCachedBlocks();
     }
 
     /// The dispatcher for calls from the event loop: another one while a slow command occupies this one.
-    private Dispatcher ofLoop() {
+    private Dispatcher currentLoopDispatcher() {
         return handoff.isActive() ? handoff.standby() : this;
     }
 
@@ -211,7 +211,7 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     BlockedClientWaker waker() {
-        return blocked;
+        return waker;
     }
 
     @Nullable
@@ -228,18 +228,18 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     /// Frees the heap memory that was allocated for a command with very many keys.
-    void forgetKeys() {
+    void releaseKeyPositions() {
         router.positions().clear();
     }
 
     /// Makes this dispatcher wait for locks without a time limit. For a thread that serves no other client.
-    public void waitForLocks() {
-        held.bePatient();
+    public void disableLockTimeout() {
+        held.disableTimeout();
     }
 
-    /// Like [#waitForLocks()], for a worker thread.
-    void beOfWorker() {
-        held.beOfWorker();
+    /// Like [#disableLockTimeout()], for a worker thread.
+    void useOnWorkerThread() {
+        held.useOnWorkerThread();
     }
 
     private void growTo(int count) {
@@ -249,7 +249,7 @@ public final class Dispatcher implements Runner, ClientLoop {
             keys[i] = new Slice();
         }
         commands = java.util.Arrays.copyOf(commands, count);
-        touched = java.util.Arrays.copyOf(touched, count);
+        prefetchedKeys = java.util.Arrays.copyOf(prefetchedKeys, count);
     }
 
     @Override
@@ -276,19 +276,19 @@ public final class Dispatcher implements Runner, ClientLoop {
         timer.begin();
         batchBeganNs = timer.sinceNs();
         try {
-            while (done < count && mayGoOn(session, done) && step(session, requests, done, wakeUps)) {
+            while (done < count && mayContinueBatch(session, done) && runRequest(session, requests, done, wakeUps)) {
                 done++;
             }
-            serveReady();
+            serveBlockedClients();
         } finally {
             held.release();
             invalidator.endBatch();
         }
-        timer.end(current);
+        timer.end(currentCall);
         return done;
     }
 
-    private boolean mayGoOn(Session session, int done) {
+    private boolean mayContinueBatch(Session session, int done) {
         return !session.isWaiting()
                 && !session.isClosing()
                 && !handoff.isActive()
@@ -301,17 +301,17 @@ public final class Dispatcher implements Runner, ClientLoop {
             growTo(count);
         }
         access.begin(session.db(), nowMs);
-        int touches = 0;
+        int prefetchCount = 0;
         for (int i = 0; i < count; i++) {
             commands[i] = commandOf(session, requests, i);
             int at = commands[i].firstKey;
             if (at > 0 && at < requests.arguments(i)) {
                 keys[i].point(requests.address(i, at), requests.length(i, at));
-                touched[touches++] = keys[i];
+                prefetchedKeys[prefetchCount++] = keys[i];
             }
         }
-        if (touches >= TOUCH_MIN) {
-            access.touch(touched, touches);
+        if (prefetchCount >= PREFETCH_KEYS_MIN) {
+            access.touch(prefetchedKeys, prefetchCount);
         }
     }
 
@@ -322,7 +322,7 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// Runs one request; false if it must be tried again later.
     ///
     /// @param wakeUps the result of [Pauses#wakeUps()] when the batch began
-    private boolean step(Session session, Requests requests, int request, int wakeUps) {
+    private boolean runRequest(Session session, Requests requests, int request, int wakeUps) {
         var command = commands[request];
         if (turnLimit.holdsBack(session, command)) {
             return false;
@@ -330,11 +330,11 @@ public final class Dispatcher implements Runner, ClientLoop {
         if (!handoff.prepare(session, command)) {
             return false;
         }
-        timer.next(command, current);
+        timer.next(command, currentCall);
         var reply = session.reply();
-        mark = reply.size();
+        replyStart = reply.size();
         session.info().countCommand(command.name);
-        var call = call(session, command, requests, request);
+        var call = beginCall(session, command, requests, request);
         if (command == Command.UNKNOWN && HttpRequestGuard.refuse(call.at(0), session)) {
             return true;
         }
@@ -342,8 +342,8 @@ public final class Dispatcher implements Runner, ClientLoop {
         execution.begin();
         boolean failed = false;
         boolean isRefused = false;
-        boolean isMoved = false;
-        assert notes(session);
+        boolean wasOffloaded = false;
+        assert rememberWrittenPosition(session);
         try {
             var refused = Admission.check(call, state);
             if (refused != null) {
@@ -369,18 +369,18 @@ public final class Dispatcher implements Runner, ClientLoop {
                 }
                 return false;
             }
-            failed = refuse(session, command, mark, e);
+            failed = refuse(session, command, replyStart, e);
             isRefused = !failed;
         } catch (OffloadException e) {
-            reply.truncate(mark);
+            reply.truncate(replyStart);
             held.release();
             workers.offload(call, this);
-            isMoved = true;
+            wasOffloaded = true;
         }
         if (session.isOffloaded()) {
-            countHere(session, command, call, failed);
-        } else if (isMoved || execution.hasRun()) {
-            count(session, command, call, requests, request, mark, failed);
+            recordOffloadedCall(session, command, call, failed);
+        } else if (wasOffloaded || execution.hasRun()) {
+            recordCall(session, command, call, requests, request, replyStart, failed);
         } else if (isRefused) {
             long beganNs = timer.sinceNs();
             turnLimit.count(session, command, timer.now() - beganNs); // checking the user's patterns may be slow
@@ -389,10 +389,10 @@ public final class Dispatcher implements Runner, ClientLoop {
             session.options().asking(false);
         }
         if (session.options().replyMode() != ClientOptions.ReplyMode.ON) {
-            session.muteFrom(mark, Admission.repliesByPush(command));
+            session.muteFrom(replyStart, Admission.repliesByPush(command));
         }
         invalidator.endCommand();
-        forgetCaching(session, command);
+        resetClientCaching(session, command);
         return true;
     }
 
@@ -403,7 +403,7 @@ public final class Dispatcher implements Runner, ClientLoop {
         }
     }
 
-    private boolean notes(Session session) {
+    private boolean rememberWrittenPosition(Session session) {
         writtenBefore = session.dependencies().writtenPosition();
         return true;
     }
@@ -413,7 +413,7 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     /// Resets CLIENT CACHING, which applies to only one command or transaction (networking.c, resetClient).
-    private static void forgetCaching(Session session, Command command) {
+    private static void resetClientCaching(Session session, Command command) {
         var mode = session.subscriptions().tracking();
         if (mode != null && mode.isCaching() && !session.isQueueing() && !command.name.startsWith("client|")) {
             mode.caching(false);
@@ -424,7 +424,7 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// command should have been part of it. A nested MULTI, which runs and fails, does not have this effect.
     ///
     /// @return whether the command ran
-    boolean refuse(Session session, Command command, int mark, CommandException error) {
+    boolean refuse(Session session, Command command, int replyStart, CommandException error) {
         boolean ran = execution.hasRun();
         if (!ran) {
             timer.refused(command);
@@ -432,7 +432,7 @@ public final class Dispatcher implements Runner, ClientLoop {
         if (!error.isCounted()) {
             allCounters.error(error.code());
         }
-        session.reply().truncate(mark);
+        session.reply().truncate(replyStart);
         var transaction = session.transaction();
         if (transaction == null || !transaction.isOpen() || executing) {
             var text = error.wire();
@@ -449,32 +449,38 @@ public final class Dispatcher implements Runner, ClientLoop {
         return ran;
     }
 
-    private void count(
-            Session session, Command command, Call call, Requests requests, int request, int mark, boolean failed) {
+    private void recordCall(
+            Session session,
+            Command command,
+            Call call,
+            Requests requests,
+            int request,
+            int replyStart,
+            boolean failed) {
         long bytes = requests.end(request) - requests.start(request);
         long beganNs = timer.sinceNs();
-        timer.ran(command, call, bytes, session.reply().size() - mark, failed);
+        timer.ran(command, call, bytes, session.reply().size() - replyStart, failed);
         turnLimit.count(session, command, timer.sinceNs() - beganNs);
     }
 
     @Override
     public void unblocked(Command command) {
-        ofLoop().timer.unblocked(command);
+        currentLoopDispatcher().timer.unblocked(command);
     }
 
     /// Records failure and latency of a call that was moved to this thread. The call itself has been counted already.
-    private void countHere(Session session, Command command, Call call, boolean failed) {
+    private void recordOffloadedCall(Session session, Command command, Call call, boolean failed) {
         if (failed) {
             timer.failed(command);
         }
         timer.served(command, call, session.delegation().client(), timer.sinceBegin());
     }
 
-    private Call call(Session session, Command command, Requests requests, int request) {
-        var call = current;
+    private Call beginCall(Session session, Command command, Requests requests, int request) {
+        var call = currentCall;
         if (call == null) {
             call = newCall(session, command);
-            current = call;
+            currentCall = call;
         }
         call.begin(session, command, requests, request);
         return call;
@@ -509,8 +515,8 @@ public final class Dispatcher implements Runner, ClientLoop {
             router.routeTo(slot, command, session);
             makeRoom(call);
             router.lockSlot(slot, call);
-            runHeld(call, command.handler, slot, requests, request);
-            serveReady();
+            runLocked(call, command.handler, slot, requests, request);
+            serveBlockedClients();
             return;
         }
         var handler = command.prepare(call);
@@ -520,30 +526,30 @@ public final class Dispatcher implements Runner, ClientLoop {
                 makeRoom(call);
                 router.lockAll(call);
             }
-            runHeld(call, handler, Frame.NO_SLOT, requests, request);
-            serveReady();
+            runLocked(call, handler, Frame.NO_SLOT, requests, request);
+            serveBlockedClients();
             held.release();
             return;
         }
         held.begin();
         makeRoom(call);
         router.addSlots(command, call);
-        touchKeys(call);
+        prefetchKeys(call);
         router.lockAdded(call);
-        runHeld(call, handler, held.onlySlot(), requests, request);
-        serveReady();
+        runLocked(call, handler, held.onlySlot(), requests, request);
+        serveBlockedClients();
         held.release();
     }
 
     /// Prefetches the records of several keys together, so that their cache misses overlap.
-    private void touchKeys(Call call) {
+    private void prefetchKeys(Call call) {
         var positions = router.positions();
-        int count = Math.min(positions.count(), touched.length);
-        if (count >= TOUCH_MIN) {
+        int count = Math.min(positions.count(), prefetchedKeys.length);
+        if (count >= PREFETCH_KEYS_MIN) {
             for (int i = 0; i < count; i++) {
-                touched[i] = call.at(positions.at(i));
+                prefetchedKeys[i] = call.at(positions.at(i));
             }
-            access.touch(touched, count);
+            access.touch(prefetchedKeys, count);
         }
     }
 
@@ -551,18 +557,18 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// Scripts are exempt, and so are Pub/Sub commands, because clients subscribe to all their channels at once
     /// after a reconnect.
     private static void requireFewArguments(Command command, Call call) {
-        if (call.count() <= ARGUMENTS_OF_STAYING_MAX || command.has(Flag.PUBSUB)) {
+        if (call.count() <= UNMOVABLE_ARGUMENTS_MAX || command.has(Flag.PUBSUB)) {
             return;
         }
         boolean isMovable = command.hasKeys() && (command.mayMoveToWorker() || command.group() == Group.SCRIPTING);
         if (!isMovable || command.has(Flag.BLOCKING)) {
-            throw CommandException.tooManyArguments(command.name, ARGUMENTS_OF_STAYING_MAX);
+            throw CommandException.tooManyArguments(command.name, UNMOVABLE_ARGUMENTS_MAX);
         }
     }
 
     /// Reads the clock again if this thread may have waited long for its locks.
     void afterLocking() {
-        if (held.isPatient()) {
+        if (held.waitsWithoutTimeout()) {
             nowMs = clock.nowMs();
         }
     }
@@ -583,19 +589,19 @@ public final class Dispatcher implements Runner, ClientLoop {
     private void makeRoom(Call call) {
         var command = call.command();
         var session = call.session();
-        boolean isShort = isShort(session);
+        boolean isMemoryShort = isMemoryShort(session);
         if (command.group() == Group.SCRIPTING) {
             if (keyspace.isOverLimit()) {
                 requireRoomForEvents();
             }
-        } else if (batchBeganNs - evictionFailedNs < EVICTION_RETRY_NS && command.isRead && !isShort) {
+        } else if (batchBeganNs - evictionFailedNs < EVICTION_RETRY_NS && command.isRead && !isMemoryShort) {
             return;
         }
-        makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isShort && needsMemory(command)), session);
-        if (isShort && command.isWrite) {
+        makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isMemoryShort && needsMemory(command)), session);
+        if (isMemoryShort && command.isWrite) {
             awaitReservations(session);
         }
-        if (isShort && command.group() == Group.SCRIPTING && !command.isWrite && command.mayWrite(call)) {
+        if (isMemoryShort && command.group() == Group.SCRIPTING && !command.isWrite && command.mayWrite(call)) {
             memory.holdBack();
             awaitReservations(session);
         }
@@ -604,8 +610,8 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// @param grows whether the command needs memory, so that it is refused if none can be freed
     void makeRoom(boolean grows, Session session) {
         hasRoom = true;
-        boolean isShort = isShort(session);
-        if (!keyspace.isOverLimit() && !isShort) {
+        boolean isMemoryShort = isMemoryShort(session);
+        if (!keyspace.isOverLimit() && !isMemoryShort) {
             return;
         }
         if (grows) {
@@ -617,11 +623,11 @@ public final class Dispatcher implements Runner, ClientLoop {
         if (!hasEvicted) {
             evictionFailedNs = batchBeganNs;
         }
-        hasRoom = hasEvicted && !isShort;
+        hasRoom = hasEvicted && !isMemoryShort;
         // Invalidations of evicted keys precede the reply, and are sent even if the command fails.
-        mark = session.reply().size();
+        replyStart = session.reply().size();
         if (!hasRoom && grows) {
-            if (isShort) {
+            if (isMemoryShort) {
                 memory.holdBack();
             }
             if (!hasEvicted && access.slotAwaitedByEviction() >= 0) {
@@ -640,7 +646,7 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// Holds a write back while running commands have reserved the memory. Even a deletion needs some for the journal.
     void awaitReservations(Session session) {
-        if (isShort(session) && MemoryCeiling.PROCESS.isOverbooked()) {
+        if (isMemoryShort(session) && MemoryCeiling.PROCESS.isOverbooked()) {
             throw Route.MEMORY_IS_SHORT;
         }
     }
@@ -652,14 +658,14 @@ public final class Dispatcher implements Runner, ClientLoop {
         }
     }
 
-    private boolean isShort(Session session) {
+    private boolean isMemoryShort(Session session) {
         return memory.isShort()
                 && (session.caller() == Caller.CLIENT || session.isSlotMigration())
                 && !state.is(ServingState.REPLICA);
     }
 
     /// Runs a handler with the locks held, then records what it changed.
-    private void runHeld(Call call, Handler handler, int slot, Requests requests, int request) {
+    private void runLocked(Call call, Handler handler, int slot, Requests requests, int request) {
         afterLocking();
         long start = requests.isInline(request) ? 0 : requests.start(request);
         execution.run(call, handler, slot, start, (int) (requests.end(request) - requests.start(request)), nowMs);
@@ -675,7 +681,7 @@ public final class Dispatcher implements Runner, ClientLoop {
         }
         // Queueing itself needs memory, so a client is refused if there is none. The node's own transactions may still
         // delete keys. Near the ceiling, which may pass in a moment, only commands that add data wait.
-        boolean grows = isShort(session) ? needsMemory(command) : session.caller() != Caller.INTERNAL;
+        boolean grows = isMemoryShort(session) ? needsMemory(command) : session.caller() != Caller.INTERNAL;
         makeRoom(grows || command.has(Flag.GROWS), session);
         transactions.queue(session, command, call, requests, request);
     }
@@ -698,7 +704,7 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     /// Notes that a session's script has read keys, for client-side caching. The keys are locked.
-    void remember(Call call, Session reader) {
+    void trackReads(Call call, Session reader) {
         invalidator.remember(call, reader);
     }
 
@@ -715,13 +721,13 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     Call newCall(Session session, Command command) {
-        return new Call(control, access, session, command);
+        return new Call(services, access, session, command);
     }
 
     /// Serves clients blocked on keys that the command in progress changed, unless the keys have expired meanwhile.
-    void serveReady() {
+    void serveBlockedClients() {
         if (ready.any()) {
-            blocked.serve(clock.nowMs());
+            waker.serve(clock.nowMs());
         }
     }
 
@@ -736,9 +742,9 @@ public final class Dispatcher implements Runner, ClientLoop {
             if (only == null) {
                 ready.add(queue);
             } else {
-                blocked.serveDeferred(only, queue, nowMs);
+                waker.serveDeferred(only, queue, nowMs);
             }
-            serveReady();
+            serveBlockedClients();
         } finally {
             held.release();
             invalidator.endBatch();
@@ -747,6 +753,6 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     @Override
     public void closed(Session session) {
-        ofLoop().watchedKeys.discard(session);
+        currentLoopDispatcher().watchedKeys.discard(session);
     }
 }

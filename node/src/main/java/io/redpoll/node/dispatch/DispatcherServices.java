@@ -30,7 +30,7 @@ final class DispatcherServices implements DispatchControl {
     private final Counters allCounters;
     private final CommandTimer timer;
     private final Access access;
-    private final CommandJournaller recorder;
+    private final CommandJournaller journaller;
     private final HeldSlots held;
     private final Router router;
     private final LoopHandoff handoff;
@@ -49,7 +49,7 @@ final class DispatcherServices implements DispatchControl {
             AtomicLong flushCount,
             CommandTimer timer,
             Access access,
-            CommandJournaller recorder,
+            CommandJournaller journaller,
             HeldSlots held,
             Router router,
             LoopHandoff handoff,
@@ -66,7 +66,7 @@ final class DispatcherServices implements DispatchControl {
         this.allCounters = allCounters;
         this.timer = timer;
         this.access = access;
-        this.recorder = recorder;
+        this.journaller = journaller;
         this.held = held;
         this.router = router;
         this.handoff = handoff;
@@ -135,14 +135,14 @@ final class DispatcherServices implements DispatchControl {
             router.widenToAll(call);
             dispatcher.afterLocking();
         }
-        int holding = bounds.isReadOnly()
+        int delayingRestrictions = bounds.isReadOnly()
                 ? ServingState.BETWEEN_MASTERS
                 : ServingState.STANDS_STILL | ServingState.BETWEEN_MASTERS;
-        if ((state.restrictions() & holding) != 0 && !isTransaction) {
+        if ((state.restrictions() & delayingRestrictions) != 0 && !isTransaction) {
             held.release();
             throw Route.LATER;
         }
-        var refused = Admission.ofScript(bounds, state, dispatcher.hasRoom());
+        var refused = Admission.checkScript(bounds, state, dispatcher.hasRoom());
         if (refused != null) {
             throw refused;
         }
@@ -164,7 +164,7 @@ final class DispatcherServices implements DispatchControl {
             // The script's changes are already in the journal; the call itself changed nothing.
             access.begin(session.db(), dispatcher.nowMs());
             if (!isTransaction) {
-                long position = recorder.endGroup();
+                long position = journaller.endGroup();
                 if (position > 0) {
                     session.dependencies().writtenPosition(position);
                 }
@@ -211,7 +211,7 @@ final class DispatcherServices implements DispatchControl {
 
     @Override
     public void monitored(Call call) {
-        timer.monitored(call);
+        timer.showToMonitors(call);
     }
 
     @Override
@@ -244,21 +244,21 @@ final class DispatcherServices implements DispatchControl {
     @Override
     public void changed() {
         keyspace.countChange();
-        execution.changedMore();
+        execution.noteNonKeyChange();
     }
 
     @Override
     public void flush(int database) {
         notifier.flush(database, this::exists);
         flushCount.incrementAndGet();
-        execution.changedMore();
+        execution.noteNonKeyChange();
     }
 
     @Override
     public void exchange(int one, int other) {
         notifier.swap(one, other, this::exists);
         flushCount.incrementAndGet();
-        execution.changedMore();
+        execution.noteNonKeyChange();
     }
 
     private boolean exists(int database, Slice key) {

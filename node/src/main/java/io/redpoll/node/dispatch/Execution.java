@@ -41,7 +41,7 @@ final class Execution implements KeyChangeListener {
     private final Keyspace keyspace;
     private final Access access;
     private final HeldSlots held;
-    private final CommandJournaller recorder;
+    private final CommandJournaller journaller;
     private final ChangeNotifier notifier;
     private final Notifications notifications;
     private final Invalidator invalidator;
@@ -50,9 +50,9 @@ final class Execution implements KeyChangeListener {
     private final LongCommands longCommands;
     private final LoopCounters counters;
     private final KeyPositions positions = new KeyPositions();
-    private @Nullable Call running;
+    private @Nullable Call runningCall;
     private boolean hasRun;
-    private boolean changedMore;
+    private boolean hasNonKeyChange;
 
     /// The length of the names of the expired keys and fields that the running command has removed.
     private long removedNameBytes;
@@ -71,14 +71,14 @@ final class Execution implements KeyChangeListener {
             LongCommands longCommands,
             Access access,
             HeldSlots held,
-            CommandJournaller recorder,
+            CommandJournaller journaller,
             ChangeNotifier notifier,
             LoopCounters counters) {
         this.state = state;
         this.keyspace = keyspace;
         this.access = access;
         this.held = held;
-        this.recorder = recorder;
+        this.journaller = journaller;
         this.notifier = notifier;
         this.notifications = notifications;
         this.invalidator = notifier.invalidator();
@@ -116,7 +116,7 @@ final class Execution implements KeyChangeListener {
 
     /// Begins a transaction or script. Its commands become one record, and share one limit for their memory.
     void beginGroup() {
-        recorder.beginGroup();
+        journaller.beginGroup();
         groupCeilingBytes = keyspace.ceilingBytes();
         groupBeganBytes = keyspace.usedMemory();
     }
@@ -124,7 +124,7 @@ final class Execution implements KeyChangeListener {
     /// Like [#run(Call, int, long, int, long)], for a command of a transaction or script.
     void runInGroup(Call call, int slot, long start, int length, long nowMs) {
         try {
-            recorder.requireRoom(call);
+            journaller.requireRoom(call);
         } catch (CommandException tooLong) {
             access.refuseIfReplicating(); // skipping the command would leave the replica different
             throw tooLong;
@@ -152,8 +152,8 @@ final class Execution implements KeyChangeListener {
     }
 
     private void runAndJournal(Call call, Handler handler, int slot, long start, int length, long nowMs) {
-        if (running != call) { // written only then: a dispatcher has few calls
-            running = call;
+        if (runningCall != call) { // written only then: a dispatcher has few calls
+            runningCall = call;
         }
         var session = call.session();
         var command = call.command();
@@ -170,9 +170,9 @@ final class Execution implements KeyChangeListener {
         invalidator.beginCommand();
         CommandException failure = null;
         hasRun = true;
-        int mark = session.reply().size();
+        int replyStart = session.reply().size();
         boolean isReplyLost = false;
-        session.replyLimit().beginReply(!command.isWrite, mark);
+        session.replyLimit().beginReply(!command.isWrite, replyStart);
         boolean isResultIgnored =
                 session.ignoresResults() && (command.isWrite || command.isRead || command.group() == Group.SCRIPTING);
         if (isResultIgnored) {
@@ -193,13 +193,13 @@ final class Execution implements KeyChangeListener {
             }
             ArgumentMemory.reserve(call, length);
             handler.run(call);
-        } catch (OffloadException beginsAgain) {
+        } catch (OffloadException restart) {
             assert access.changes() == 0 : command + " has changed data and is to begin again";
-            throw beginsAgain;
+            throw restart;
         } catch (RuntimeException | StackOverflowError | AssertionError e) {
             failure = HandlerErrors.of(command, e);
         } finally {
-            isReplyLost = session.replyLimit().endReply(mark);
+            isReplyLost = session.replyLimit().endReply(replyStart);
             if (call.count() > LoopLimits.ARGUMENTS_MAX) {
                 access.forgetSources();
             }
@@ -217,10 +217,10 @@ final class Execution implements KeyChangeListener {
             }
         }
         boolean mayHaveDamagedKeys = failure == CommandException.INTERNAL && command.hasKeys();
-        if (command.isWrite && (access.changes() > 0 || changedMore || mayHaveDamagedKeys)) {
-            changedMore = false;
+        if (command.isWrite && (access.changes() > 0 || hasNonKeyChange || mayHaveDamagedKeys)) {
+            hasNonKeyChange = false;
             long position = failure == null || call.isRecordComplete()
-                    ? recorder.record(call, session.db(), slot, start, length)
+                    ? journaller.record(call, session.db(), slot, start, length)
                     : recordKeys(call, failure, slot);
             if (position > 0) {
                 session.dependencies().writtenPosition(position);
@@ -275,20 +275,20 @@ final class Execution implements KeyChangeListener {
                 notifier.noteChanged(db, key);
             }
         }
-        return recorder.recordKeys(call, failure, positions, key -> isLocked(command, key), db, slot);
+        return journaller.recordKeys(call, failure, positions, key -> isLocked(command, key), db, slot);
     }
 
     /// Notes that the command in progress has changed something other than keys.
-    void changedMore() {
-        changedMore = true;
+    void noteNonKeyChange() {
+        hasNonKeyChange = true;
     }
 
     // Called by the store for each key that the command changes.
 
     @Override
     public void removingMany() {
-        if (running != null && access.changes() == 0) {
-            running.expect(Long.MAX_VALUE);
+        if (runningCall != null && access.changes() == 0) {
+            runningCall.expect(Long.MAX_VALUE);
         }
     }
 
@@ -298,23 +298,23 @@ final class Execution implements KeyChangeListener {
         if (longCommands.isAnyOverdue() && keyspace.locks().isHeldForLong(slot)) {
             throw CommandException.BUSY;
         }
-        if (running != null) {
-            running.expect(Long.MAX_VALUE);
+        if (runningCall != null) {
+            runningCall.expect(Long.MAX_VALUE);
         }
     }
 
     @Override
     public void copying(long bytes) {
-        if (running != null && access.changes() == 0) {
-            running.expectBytes(bytes);
-            running.memory().reserve(bytes);
+        if (runningCall != null && access.changes() == 0) {
+            runningCall.expectBytes(bytes);
+            runningCall.memory().reserve(bytes);
         }
     }
 
     @Override
     public void building(long bytes, long laterBytes) {
-        if (running != null && access.changes() == 0) {
-            running.memory().requireForResult(bytes, laterBytes);
+        if (runningCall != null && access.changes() == 0) {
+            runningCall.memory().requireForResult(bytes, laterBytes);
         }
     }
 
@@ -340,19 +340,19 @@ final class Execution implements KeyChangeListener {
 
     @Override
     public boolean isRecordLarge() {
-        return Math.max(recorder.groupBytes(), removedNameBytes) > SMALL_GROUP_BYTES_MAX;
+        return Math.max(journaller.groupBytes(), removedNameBytes) > SMALL_GROUP_BYTES_MAX;
     }
 
     @Override
     public void removed(int database, Slice key, Removal why) {
         removedNameBytes += key.length();
-        recorder.recordRemoval(database, key);
+        journaller.recordRemoval(database, key);
         notifier.beforeRemoval(database, key, why);
     }
 
     @Override
     public void cached(int database, Slice key, int offset, Slice bytes) {
-        recorder.recordRange(database, key, offset, bytes);
+        journaller.recordRange(database, key, offset, bytes);
         notifier.noteChanged(database, key);
     }
 
@@ -362,7 +362,7 @@ final class Execution implements KeyChangeListener {
         for (int i = 0; i < fields.count(); i++) {
             removedNameBytes += fields.name(i).length();
         }
-        recorder.recordRemoval(database, key, fields);
+        journaller.recordRemoval(database, key, fields);
         notifier.beforeFieldExpiry(database, key, fields.count(), all);
     }
 }

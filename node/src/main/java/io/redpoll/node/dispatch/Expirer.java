@@ -45,7 +45,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     private final Evictions evictions;
     private final ChangeNotifier notifier;
     private final LatencyEvents latency;
-    private final CommandJournaller recorder;
+    private final CommandJournaller journaller;
     private final ReentrantLock sweeping = new ReentrantLock();
     private final Thread thread;
     private long trimmedNs;
@@ -73,7 +73,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
         this.evictions = evictions;
         this.notifier = observers.newNotifier();
         this.latency = latency;
-        this.recorder = new CommandJournaller(journal);
+        this.journaller = new CommandJournaller(journal);
         this.thread = Thread.ofPlatform().name("expirer").daemon().unstarted(this::run);
         state.onLift(lifted -> {
             if ((lifted & Admission.STOPS_CHANGES) != 0) {
@@ -196,13 +196,13 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
 
     @Override
     public void removed(int database, Slice key, Removal why) {
-        recorder.recordRemoval(database, key);
+        journaller.recordRemoval(database, key);
         notifier.beforeRemoval(database, key, why);
     }
 
     @Override
     public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {
-        recorder.recordRemoval(database, key, fields);
+        journaller.recordRemoval(database, key, fields);
         notifier.beforeFieldExpiry(database, key, fields.count(), all);
     }
 

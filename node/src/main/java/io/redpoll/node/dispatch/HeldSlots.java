@@ -21,54 +21,55 @@ public final class HeldSlots {
     /// How long a worker thread waits for a lock while a script is over its time limit.
     private static final long OVERDUE_HOLDER_WAIT_NS = 10_000_000;
 
-    private final SlotLocks briefLocks;
+    private final SlotLocks shortHoldLocks;
     private SlotLocks locks;
     private final LongCommands longCommands;
-    private boolean isPatient;
-    private boolean isOfWorker;
+    private boolean waitsWithoutTimeout;
+    private boolean isOnWorkerThread;
     private boolean avoidsSlowCommands;
 
     /// Whether the last attempt to lock failed because this thread must back off: another thread
     /// [wants][SlotLocks#isWanted()] a lock that this thread holds, or this thread has waited too long.
-    private boolean givesWay;
+    private boolean mustBackOff;
 
     /// The slot whose lock this thread was waiting for when it backed off.
     private int awaitedSlot;
 
     /// How long a thread without a time limit waits for a lock before it backs off and releases its other locks.
-    private long patienceNs = SlotLocks.PATIENCE_NS;
+    private long backOffAfterNs = SlotLocks.PATIENCE_NS;
 
     private int busySlot = Frame.NO_SLOT;
     private int refusedSlot = Frame.NO_SLOT;
-    private int single = NONE;
-    private boolean all;
+    private int singleSlot = NONE;
+    private boolean holdsAllSlots;
 
     /// The slots to lock; the first `lockedCount` of them are locked.
-    private int[] several = new int[16];
+    private int[] slots = new int[16];
 
-    private int severalCount;
+    private int slotCount;
     private int lockedCount;
 
     /// @param longCommands the slow commands, which may hold locks for a long time
     public HeldSlots(SlotLocks locks, LongCommands longCommands) {
-        this.briefLocks = locks;
+        this.shortHoldLocks = locks;
         this.locks = locks;
         this.longCommands = longCommands;
     }
 
     /// Removes the time limit for waiting for a lock.
-    public void bePatient() {
-        isPatient = true;
+    public void disableTimeout() {
+        waitsWithoutTimeout = true;
     }
 
-    boolean isPatient() {
-        return isPatient;
+    boolean waitsWithoutTimeout() {
+        return waitsWithoutTimeout;
     }
 
-    /// Like [#bePatient()], for a worker thread. Its commands may be slow, so other threads do not wait for its locks.
-    void beOfWorker() {
-        bePatient();
-        isOfWorker = true;
+    /// Like [#disableTimeout()], for a worker thread. Its commands may be slow, so other threads do not wait for its
+    /// locks.
+    void useOnWorkerThread() {
+        disableTimeout();
+        isOnWorkerThread = true;
         locks = locks.forLongCommands();
     }
 
@@ -99,7 +100,7 @@ public final class HeldSlots {
     /// @return false if a slow command holds the lock, or if this thread must back off
     private boolean tryLock(int slot, boolean holdsOthers) {
         while (locks.tryLock(slot) || await(slot, holdsOthers)) {
-            if (!isOfWorker || holdsOthers || !longCommands.hasWaitingClients()) {
+            if (!isOnWorkerThread || holdsOthers || !longCommands.hasWaitingClients()) {
                 return true;
             }
             locks.unlock(slot);
@@ -112,30 +113,31 @@ public final class HeldSlots {
     }
 
     private boolean await(int slot, boolean holdsOthers) {
-        long begunNs = System.nanoTime();
+        long beganNs = System.nanoTime();
         do {
-            if ((avoidsSlowCommands || (!isPatient && !longCommands.isAnyOverdue())) && locks.isHeldForLong(slot)) {
+            if ((avoidsSlowCommands || (!waitsWithoutTimeout && !longCommands.isAnyOverdue()))
+                    && locks.isHeldForLong(slot)) {
                 busySlot = slot;
                 return false;
             }
-            boolean isTooLong = isPatient && System.nanoTime() - begunNs > patienceNs;
+            boolean isTooLong = waitsWithoutTimeout && System.nanoTime() - beganNs > backOffAfterNs;
             if (holdsOthers && (isTooLong || locks.isWanted())) {
-                givesWay = true;
+                mustBackOff = true;
                 awaitedSlot = slot;
                 return false;
             }
             if (locks.tryLock(slot, SLOW_HOLDER_WAIT_NS / 4)) {
                 return true;
             }
-        } while (System.nanoTime() - begunNs <= waitNs());
+        } while (System.nanoTime() - beganNs <= waitNs());
         busySlot = locks.isHeldForLong(slot) ? slot : Frame.NO_SLOT;
         return false;
     }
 
     /// How long to wait for a lock.
     private long waitNs() {
-        if (isPatient) {
-            return isOfWorker && longCommands.isAnyOverdue() ? OVERDUE_HOLDER_WAIT_NS : Long.MAX_VALUE;
+        if (waitsWithoutTimeout) {
+            return isOnWorkerThread && longCommands.isAnyOverdue() ? OVERDUE_HOLDER_WAIT_NS : Long.MAX_VALUE;
         }
         return longCommands.any() ? SLOW_HOLDER_WAIT_NS : Long.MAX_VALUE;
     }
@@ -144,12 +146,12 @@ public final class HeldSlots {
     ///
     /// @throws CommandException if a slow command holds the lock
     public void hold(int slot) {
-        if (slot != single) {
+        if (slot != singleSlot) {
             release();
             if (!tryLock(slot, false)) {
                 throw refusal();
             }
-            single = slot;
+            singleSlot = slot;
         }
     }
 
@@ -158,7 +160,7 @@ public final class HeldSlots {
     /// @throws CommandException if a slow command holds one of the locks; this thread then holds none
     public void holdAll() {
         release();
-        patienceNs = SlotLocks.PATIENCE_NS;
+        backOffAfterNs = SlotLocks.PATIENCE_NS;
         int slot = 0;
         while (slot < HashSlot.COUNT) {
             if (tryLock(slot, slot > 0)) {
@@ -166,27 +168,27 @@ public final class HeldSlots {
                 continue;
             }
             locks.unlockBelow(slot);
-            if (!hasGivenWay()) {
+            if (!awaitAfterBackingOff()) {
                 throw refusal();
             }
             slot = 0;
         }
-        all = true;
+        holdsAllSlots = true;
     }
 
     /// Called after an attempt to lock has failed and all locks were released. If this thread had to back off, waits
     /// for the other thread.
     ///
     /// @return whether to try again from the first lock
-    private boolean hasGivenWay() {
-        if (!givesWay) {
+    private boolean awaitAfterBackingOff() {
+        if (!mustBackOff) {
             return false;
         }
-        givesWay = false;
-        if (isOfWorker) {
-            longCommands.lookAgain();
+        mustBackOff = false;
+        if (isOnWorkerThread) {
+            longCommands.wakeLockWaiters();
         }
-        if (!isPatient) {
+        if (!waitsWithoutTimeout) {
             busySlot = locks.isHeldForLong(awaitedSlot) ? awaitedSlot : Frame.NO_SLOT;
             return !isAwaitingSlowCommand() && locks.awaitWanting();
         }
@@ -195,39 +197,39 @@ public final class HeldSlots {
             return false;
         }
         locks.unlock(awaitedSlot);
-        patienceNs = SlotLocks.doubled(patienceNs);
+        backOffAfterNs = SlotLocks.doubled(backOffAfterNs);
         return true;
     }
 
-    /// Tells other threads not to wait for the locks that are held now, or are taken until [#keepBriefly()].
-    public void keepForLong() {
+    /// Tells other threads not to wait for the locks that are held now, or are taken until [#clearLongHold()].
+    public void markLongHold() {
         locks = locks.forLongCommands();
-        if (single != NONE) {
-            locks.keepForLong(single);
+        if (singleSlot != NONE) {
+            locks.keepForLong(singleSlot);
         }
-        for (int i = 0; i < (all ? HashSlot.COUNT : lockedCount); i++) {
-            locks.keepForLong(all ? i : several[i]);
+        for (int i = 0; i < (holdsAllSlots ? HashSlot.COUNT : lockedCount); i++) {
+            locks.keepForLong(holdsAllSlots ? i : slots[i]);
         }
     }
 
-    public void keepBriefly() {
-        locks = briefLocks;
+    public void clearLongHold() {
+        locks = shortHoldLocks;
     }
 
     public boolean holdsAll() {
-        return all;
+        return holdsAllSlots;
     }
 
     public boolean holdsAny() {
-        return all || single != NONE || lockedCount > 0;
+        return holdsAllSlots || singleSlot != NONE || lockedCount > 0;
     }
 
     boolean holds(int slot) {
-        if (all || single == slot) {
+        if (holdsAllSlots || singleSlot == slot) {
             return true;
         }
         for (int i = 0; i < lockedCount; i++) {
-            if (several[i] == slot) {
+            if (slots[i] == slot) {
                 return true;
             }
         }
@@ -241,27 +243,27 @@ public final class HeldSlots {
 
     /// Adds a slot to the set, unless it is there already.
     public void add(int slot) {
-        if (severalCount == several.length) {
+        if (slotCount == slots.length) {
             compact();
-            if (severalCount > several.length / 2) {
-                several = Arrays.copyOf(several, several.length * 2);
+            if (slotCount > slots.length / 2) {
+                slots = Arrays.copyOf(slots, slots.length * 2);
             }
         }
-        several[severalCount++] = slot;
+        slots[slotCount++] = slot;
     }
 
     /// The slot that was added first. At least one must have been added.
     int firstAdded() {
-        return several[0];
+        return slots[0];
     }
 
     boolean isOneSlot() {
-        for (int i = 1; i < severalCount; i++) {
-            if (several[i] != several[0]) {
+        for (int i = 1; i < slotCount; i++) {
+            if (slots[i] != slots[0]) {
                 return false;
             }
         }
-        return severalCount > 0;
+        return slotCount > 0;
     }
 
     /// Locks the slots that were added.
@@ -278,22 +280,23 @@ public final class HeldSlots {
     /// @return false if a slow command holds one of the locks; this thread then holds none
     boolean tryLockAdded() {
         compact();
-        patienceNs = SlotLocks.PATIENCE_NS;
-        while (lockedCount < severalCount) {
-            if (tryLock(several[lockedCount], lockedCount > 0)) {
+        backOffAfterNs = SlotLocks.PATIENCE_NS;
+        while (lockedCount < slotCount) {
+            if (tryLock(slots[lockedCount], lockedCount > 0)) {
                 lockedCount++;
                 continue;
             }
             unlockAdded();
-            if (!hasGivenWay()) {
-                severalCount = 0;
+            if (!awaitAfterBackingOff()) {
+                slotCount = 0;
                 return false;
             }
         }
         return true;
     }
 
-    /// Like [#tryLockAdded()], but even a [patient][#bePatient()] thread does not wait for a slow command.
+    /// Like [#tryLockAdded()], but even a thread [without a timeout][#disableTimeout()] does not wait for a slow
+    /// command.
     boolean tryLockAddedUnlessSlow() {
         avoidsSlowCommands = true;
         try {
@@ -305,7 +308,7 @@ public final class HeldSlots {
 
     private void unlockAdded() {
         while (lockedCount > 0) {
-            locks.unlock(several[--lockedCount]);
+            locks.unlock(slots[--lockedCount]);
         }
     }
 
@@ -313,7 +316,7 @@ public final class HeldSlots {
     ///
     /// @param isUsable checked once the slot is locked
     /// @return false, without the lock, if the wait timed out or the slot is not usable
-    boolean tryAnother(int slot, long waitNs, BooleanSupplier isUsable) {
+    boolean tryLockOneMore(int slot, long waitNs, BooleanSupplier isUsable) {
         if (!locks.tryLockOutOfOrder(slot, waitNs)) {
             return false;
         }
@@ -321,26 +324,26 @@ public final class HeldSlots {
             locks.unlock(slot);
             return false;
         }
-        assert lockedCount == severalCount : "a set is being added to";
-        if (severalCount == several.length) {
-            several = Arrays.copyOf(several, several.length * 2);
+        assert lockedCount == slotCount : "a set is being added to";
+        if (slotCount == slots.length) {
+            slots = Arrays.copyOf(slots, slots.length * 2);
         }
-        several[severalCount++] = slot;
+        slots[slotCount++] = slot;
         lockedCount++;
         return true;
     }
 
-    /// Takes all other locks, like [#tryAnother].
+    /// Takes all other locks, like [#tryLockOneMore].
     ///
     /// @param waitNs how long to wait for each lock
     /// @return false if a wait timed out; this thread then holds the same locks as before
-    boolean tryOthers(long waitNs) {
+    boolean tryLockRemaining(long waitNs) {
         var before = new BitSet(HashSlot.COUNT);
-        if (single != NONE) {
-            before.set(single);
+        if (singleSlot != NONE) {
+            before.set(singleSlot);
         }
         for (int i = 0; i < lockedCount; i++) {
-            before.set(several[i]);
+            before.set(slots[i]);
         }
         for (int slot = before.nextClearBit(0); slot < HashSlot.COUNT; slot = before.nextClearBit(slot + 1)) {
             if (!locks.tryLockOutOfOrder(slot, waitNs)) {
@@ -352,40 +355,40 @@ public final class HeldSlots {
                 return false;
             }
         }
-        single = NONE;
-        severalCount = 0;
+        singleSlot = NONE;
+        slotCount = 0;
         lockedCount = 0;
-        all = true;
+        holdsAllSlots = true;
         return true;
     }
 
     private void compact() {
-        Arrays.sort(several, 0, severalCount);
+        Arrays.sort(slots, 0, slotCount);
         int kept = 0;
-        for (int i = 0; i < severalCount; i++) {
-            if (kept == 0 || several[kept - 1] != several[i]) {
-                several[kept++] = several[i];
+        for (int i = 0; i < slotCount; i++) {
+            if (kept == 0 || slots[kept - 1] != slots[i]) {
+                slots[kept++] = slots[i];
             }
         }
-        severalCount = kept;
+        slotCount = kept;
     }
 
     /// The slot of the set, or [Frame#NO_SLOT] if it has several.
     int onlySlot() {
-        return severalCount == 1 ? several[0] : Frame.NO_SLOT;
+        return slotCount == 1 ? slots[0] : Frame.NO_SLOT;
     }
 
     /// Releases all locks, and clears the set.
     public void release() {
-        if (single != NONE) {
-            locks.unlock(single);
-            single = NONE;
+        if (singleSlot != NONE) {
+            locks.unlock(singleSlot);
+            singleSlot = NONE;
         }
-        if (all) {
-            all = false;
+        if (holdsAllSlots) {
+            holdsAllSlots = false;
             locks.unlockAll();
         }
         unlockAdded();
-        severalCount = 0;
+        slotCount = 0;
     }
 }

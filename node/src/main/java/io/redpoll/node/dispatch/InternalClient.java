@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 /// A client within the node, for commands that must run exactly as if a client had sent them: its commands take the
 /// usual path, including admission and journal. Used by one thread at a time, which holds no slot lock.
 public final class InternalClient implements AutoCloseable {
-    private static final long LATER_MS = 5;
+    private static final long RETRY_DELAY_MS = 5;
 
     /// How many requests are parsed at once. The dispatcher may stop after any of them, and the rest is parsed again.
     private static final int BATCH = 64;
@@ -117,8 +117,8 @@ public final class InternalClient implements AutoCloseable {
             if (done > 0) {
                 from = requests.end(done - 1);
             } else {
-                Thread.sleep(LATER_MS);
-                comeBack();
+                Thread.sleep(RETRY_DELAY_MS);
+                cancelWait();
             }
             if (!mayContinue.test(session.reply())) {
                 break;
@@ -163,7 +163,7 @@ public final class InternalClient implements AutoCloseable {
     }
 
     /// This session is not notified when a pause ends, so it tries again after a while.
-    private void comeBack() {
+    private void cancelWait() {
         var waiting = session.waiting();
         if (waiting != null) {
             waiting.cancel();
@@ -211,7 +211,7 @@ public final class InternalClient implements AutoCloseable {
     /// Forgets watched keys and an open transaction, and frees the buffers. Must be called exactly once.
     @Override
     public void close() {
-        comeBack();
+        cancelWait();
         dispatcher.closed(session);
         pool.release(dispatcher);
         text.release();

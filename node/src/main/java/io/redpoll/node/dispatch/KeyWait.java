@@ -304,9 +304,9 @@ final class KeyWait implements Waiting {
         isRedirectPending = true;
         session.connection().execute(() -> {
             isRedirectPending = false;
-            var elsewhere = session.waiting() == this ? Route.checkWaiting(slot, command, session, state) : null;
-            if (elsewhere != null && !Route.isHeldBack(elsewhere)) {
-                unblock(elsewhere);
+            var redirect = session.waiting() == this ? Route.checkWaiting(slot, command, session, state) : null;
+            if (redirect != null && !Route.isHeldBack(redirect)) {
+                unblock(redirect);
             }
         });
     }
@@ -317,7 +317,7 @@ final class KeyWait implements Waiting {
     /// @param masterPeriod the number of this node's period as master in which the retry ran
     synchronized void served(@Nullable ByteBuf reply, long position, long masterPeriod) {
         if (request != null) { // the client may have left meanwhile
-            over();
+            finish();
         }
         long replyBytes = reply == null ? 0 : reply.capacity();
         waits.undeliveredBytes.addAndGet(replyBytes);
@@ -340,7 +340,7 @@ final class KeyWait implements Waiting {
                     session.reply().append(reply);
                 }
             }
-            goOn();
+            resumeSession();
         });
     }
 
@@ -372,7 +372,7 @@ final class KeyWait implements Waiting {
         if (request == null) {
             return false;
         }
-        over();
+        finish();
         if (error != null) {
             counters.error(error.code());
         }
@@ -381,7 +381,7 @@ final class KeyWait implements Waiting {
             if (session.waiting() == this) {
                 beforeReply.run();
                 reply(text);
-                goOn();
+                resumeSession();
             }
         });
         return true;
@@ -398,7 +398,7 @@ final class KeyWait implements Waiting {
         }
     }
 
-    private void goOn() {
+    private void resumeSession() {
         loop.unblocked(command);
         releaseHeap();
         cancelTimeout();
@@ -413,13 +413,13 @@ final class KeyWait implements Waiting {
     @Override
     public synchronized void cancel() {
         if (request != null) {
-            over();
+            finish();
         }
         releaseHeap();
         cancelTimeout();
     }
 
-    private void over() {
+    private void finish() {
         var bytes = request;
         request = null;
         deferred = null;
@@ -429,7 +429,7 @@ final class KeyWait implements Waiting {
         waits.leave(this);
     }
 
-    /// Not part of [#over()]: the task that ends the wait keeps it in the heap, and the event loop may be busy.
+    /// Not part of [#finish()]: the task that ends the wait keeps it in the heap, and the event loop may be busy.
     private synchronized void releaseHeap() {
         session.hold(-heapBytes);
         heapBytes = 0;

@@ -68,7 +68,7 @@ public final class KeyWaits implements KeyspaceObserver {
         private final Queue queue;
         private @Nullable Entry previous;
         private @Nullable Entry next;
-        private boolean left;
+        private boolean isRemoved;
 
         private Entry(KeyWait wait, Queue queue) {
             this.wait = wait;
@@ -171,18 +171,18 @@ public final class KeyWaits implements KeyspaceObserver {
     private void leave(Entry entry) {
         var queue = entry.queue;
         var before = entry.previous;
-        var behind = entry.next;
+        var following = entry.next;
         if (before == null) {
-            queue.first = behind;
+            queue.first = following;
         } else {
-            before.next = behind;
+            before.next = following;
         }
-        if (behind == null) {
+        if (following == null) {
             queue.last = before;
         } else {
-            behind.previous = before;
+            following.previous = before;
         }
-        entry.left = true;
+        entry.isRemoved = true;
         entry.next = null;
         queue.failingOnDeletion -= entry.wait.awaited().failsWithoutKey() ? 1 : 0;
         entriesOfSlot.getAndDecrement(queue.slot);
@@ -216,7 +216,7 @@ public final class KeyWaits implements KeyspaceObserver {
     /// The next entry whose client still waits.
     synchronized @Nullable Entry after(Entry entry) {
         var before = entry;
-        while (before != null && before.left) {
+        while (before != null && before.isRemoved) {
             before = before.previous;
         }
         return before == null ? entry.queue.first : before.next;

@@ -13,7 +13,7 @@ public final class LongCommands {
     private final ServingState state;
     private final Pauses pauses;
     private final Set<Running> running = new HashSet<>();
-    private final Set<Runnable> atNextEnd = new LinkedHashSet<>();
+    private final Set<Runnable> tasksAtNextEnd = new LinkedHashSet<>();
     private volatile boolean anyRunning;
     private volatile int overdueCount;
     private volatile boolean isEverythingHeld;
@@ -41,7 +41,7 @@ public final class LongCommands {
                     return;
                 }
                 isOverdue = true;
-                reassess();
+                updateRestrictions();
                 pauses.wakeAll();
             }
             whenOverdue.run();
@@ -51,12 +51,12 @@ public final class LongCommands {
             List<Runnable> tasks;
             synchronized (LongCommands.this) {
                 running.remove(this);
-                reassess();
-                tasks = List.copyOf(atNextEnd);
-                atNextEnd.clear();
+                updateRestrictions();
+                tasks = List.copyOf(tasksAtNextEnd);
+                tasksAtNextEnd.clear();
             }
             tasks.forEach(Runnable::run);
-            pauses.lookAgain();
+            pauses.wakeUnlessSlotIsHeld();
         }
     }
 
@@ -69,7 +69,7 @@ public final class LongCommands {
     void whenOneEnds(Runnable task) {
         synchronized (this) {
             if (anyRunning) {
-                atNextEnd.add(task);
+                tasksAtNextEnd.add(task);
                 return;
             }
         }
@@ -82,11 +82,11 @@ public final class LongCommands {
     public synchronized Running begin(boolean holdsEverything) {
         var command = new Running(holdsEverything);
         running.add(command);
-        reassess();
+        updateRestrictions();
         return command;
     }
 
-    private void reassess() {
+    private void updateRestrictions() {
         anyRunning = !running.isEmpty();
         if (anyRunning) {
             state.restrict(ServingState.LONG_COMMAND);
@@ -118,8 +118,8 @@ public final class LongCommands {
     }
 
     /// Wakes the clients that wait for locks which a slow command has released early, so that they try again.
-    void lookAgain() {
-        pauses.lookAgain();
+    void wakeLockWaiters() {
+        pauses.wakeUnlessSlotIsHeld();
     }
 
     /// See [Pauses#hasLockWaiters()].

@@ -60,7 +60,7 @@ final class LoopHandoff {
     void begin() {
         if (command == null && (hasNoLoop || connection.mayHandOffLoop())) {
             command = longCommands.begin(held.holdsAll());
-            held.keepForLong();
+            held.markLongHold();
             connection.handOffLoop();
         }
     }
@@ -69,7 +69,7 @@ final class LoopHandoff {
     void endBatch() {
         var ended = command;
         if (ended != null) {
-            held.keepBriefly();
+            held.clearLongHold();
             connection.takeLoopBack();
             command = null;
             ended.end();

@@ -24,7 +24,7 @@ public final class Monitors {
     private static final int LINE_LENGTH_MAX = 256 * 1024;
 
     private final Clock clock;
-    private final List<Session> watchers = new CopyOnWriteArrayList<>();
+    private final List<Session> sessions = new CopyOnWriteArrayList<>();
     private volatile boolean any;
     private volatile LongSupplier unsentBytesMax = () -> 0;
 
@@ -44,13 +44,13 @@ public final class Monitors {
         if (session.subscriptions().isMonitor()) {
             return;
         }
-        watchers.remove(session); // before RESET
+        sessions.remove(session); // before RESET
         session.subscriptions().monitor(true);
-        watchers.add(session);
+        sessions.add(session);
         any = true;
         session.onDisconnect(this, () -> {
             session.subscriptions().monitor(false);
-            removeGone();
+            removeFormerMonitors();
         });
     }
 
@@ -60,28 +60,28 @@ public final class Monitors {
 
     /// Sends a command to all monitors. As in Redis, administrative commands and commands with the flag skip_monitor
     /// are not shown (server.c, call).
-    void show(Command command, Call call) {
+    void broadcast(Command command, Call call) {
         if (command.has(Flag.ADMIN)) {
             return;
         }
         var text = line(call);
         var line = new Line(text, new Mailbox.SharedBytes(text.length));
-        boolean left = false;
-        for (var watcher : watchers) {
-            if (watcher.subscriptions().isMonitor()) {
-                watcher.mailbox().put(line, unsentBytesMax.getAsLong());
+        boolean hasFormerMonitors = false;
+        for (var monitor : sessions) {
+            if (monitor.subscriptions().isMonitor()) {
+                monitor.mailbox().put(line, unsentBytesMax.getAsLong());
             } else {
-                left = true;
+                hasFormerMonitors = true;
             }
         }
-        if (left) {
-            removeGone();
+        if (hasFormerMonitors) {
+            removeFormerMonitors();
         }
     }
 
-    private synchronized void removeGone() {
-        watchers.removeIf(watcher -> !watcher.subscriptions().isMonitor());
-        any = !watchers.isEmpty();
+    private synchronized void removeFormerMonitors() {
+        sessions.removeIf(monitor -> !monitor.subscriptions().isMonitor());
+        any = !sessions.isEmpty();
     }
 
     /// Formats a line like `+1700000000.123456 [0 127.0.0.1:5000] "set" "k" "v"`. Long arguments are truncated, because
@@ -108,13 +108,13 @@ public final class Monitors {
             if (call.isSecret(i)) {
                 text.append("\"(redacted)\"");
             } else {
-                show(call.at(i), text);
+                appendArgument(call.at(i), text);
             }
         }
         return text.append("\r\n").toString().getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    private static void show(Slice argument, StringBuilder to) {
+    private static void appendArgument(Slice argument, StringBuilder to) {
         if (argument.length() <= ARGUMENT_BYTES_MAX) {
             quote(argument, to);
             return;

@@ -67,7 +67,7 @@ final class OffloadedSession {
 
     OffloadedSession(Dispatcher dispatcher) {
         this.dispatcher = dispatcher;
-        dispatcher.beOfWorker();
+        dispatcher.useOnWorkerThread();
         session = Session.withoutClient(
                 Caller.CLIENT, DiscardingConnection.SCRIPT, new RespWriter(ByteBufAllocator.DEFAULT));
     }
@@ -103,7 +103,7 @@ final class OffloadedSession {
         }
         dispatcher.origin(null);
         requests.shrink();
-        dispatcher.forgetKeys();
+        dispatcher.releaseKeyPositions();
         dispatcher.releaseCachedBlocks();
         return new Reply(
                 session.reply().take(),

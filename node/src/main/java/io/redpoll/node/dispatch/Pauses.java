@@ -38,7 +38,7 @@ public final class Pauses {
 
     private final ServingState state;
     private final SlotLocks locks;
-    private final Runnable ended;
+    private final Runnable onRestrictionLifted;
     /// The waiting sessions, in the order in which they arrived and will continue. The value is the slot whose lock the
     /// session needs from a worker thread, or [Frame#NO_SLOT].
     private final Map<Session, Integer> waiting = new LinkedHashMap<>();
@@ -56,11 +56,11 @@ public final class Pauses {
     /// The duration of the current CLIENT PAUSE; 0 if there is none.
     private long clientPauseMs;
 
-    /// @param ended called when a restriction was lifted
-    public Pauses(ServingState state, SlotLocks locks, Runnable ended) {
+    /// @param onRestrictionLifted called when a restriction was lifted
+    public Pauses(ServingState state, SlotLocks locks, Runnable onRestrictionLifted) {
         this.state = state;
         this.locks = locks;
-        this.ended = ended;
+        this.onRestrictionLifted = onRestrictionLifted;
     }
 
     /// A number that changes whenever a reason to wait may have ended.
@@ -75,7 +75,7 @@ public final class Pauses {
     /// @param wakeUpsBefore the result of [#wakeUps()] before the request was checked. If it has changed, the
     ///     session tries again at once, because it may have missed its wake-up.
     synchronized void await(Session session, int slot, int wakeUpsBefore) {
-        forget(session);
+        removeWaiter(session);
         waiting.put(session, slot);
         if (slot != Frame.NO_SLOT) {
             lockWaiters.incrementAndGet();
@@ -83,7 +83,7 @@ public final class Pauses {
         session.await(new Waiting() {
             @Override
             public void cancel() {
-                forget(session);
+                removeWaiter(session);
             }
 
             @Override
@@ -99,7 +99,7 @@ public final class Pauses {
         }
     }
 
-    private synchronized void forget(Session session) {
+    private synchronized void removeWaiter(Session session) {
         var slot = waiting.remove(session);
         if (slot != null && slot != Frame.NO_SLOT) {
             lockWaiters.decrementAndGet();
@@ -116,13 +116,13 @@ public final class Pauses {
         if (state.is(restriction)) {
             state.lift(restriction);
             wakeAll();
-            ended.run();
+            onRestrictionLifted.run();
         }
     }
 
     /// Implements CLIENT PAUSE. As in Redis, one pause does not shorten or weaken another (networking.c, pauseClients).
     ///
-    /// @param ms the duration of the pause; the caller must call [#lapse(long)] after that time
+    /// @param ms the duration of the pause; the caller must call [#endClientPauseIfDue(long)] after that time
     /// @param nowNs the current time of the monotonic clock
     public synchronized void pauseClients(long ms, boolean all, long nowNs) {
         if (ms > clientPauseLeftMs(nowNs)) {
@@ -136,7 +136,7 @@ public final class Pauses {
     ///
     /// @param nowNs the current time of the monotonic clock
     /// @return the remaining milliseconds; 0 if the pause is over
-    public synchronized long lapse(long nowNs) {
+    public synchronized long endClientPauseIfDue(long nowNs) {
         long leftMs = clientPauseLeftMs(nowNs);
         if (leftMs > 0) {
             return leftMs;
@@ -171,7 +171,7 @@ public final class Pauses {
     }
 
     /// Called when a slow command has ended: wakes the clients that waited for its slots, so that they try again.
-    void lookAgain() {
+    void wakeUnlessSlotIsHeld() {
         wakeUps.incrementAndGet();
         wakeUnless(this::isHeld);
     }

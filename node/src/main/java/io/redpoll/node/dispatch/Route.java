@@ -114,14 +114,14 @@ final class Route {
     /// A script that holds the slot's lock may continue, because the last copy begins only after it has ended. A script
     /// that does not hold it yet is refused when it tries to take it.
     private static @Nullable CommandException checkFrozen(int restrictions, Session session) {
-        return session.caller() == Caller.SCRIPT ? null : whileFrozen(restrictions);
+        return session.caller() == Caller.SCRIPT ? null : frozenSlotOutcome(restrictions);
     }
 
     /// Redirects a command, unless the next map may bring its slot here.
     private static CommandException redirectOrWait(
             int slot, Command command, Session session, ServingState state, SlotMap slots) {
         boolean mayBeOwnSoon = awaitsMap(slot, command, session, slots) || awaitsTransfer(slot, session, slots, state);
-        return mayBeOwnSoon ? MAP_IS_OLD : elsewhere(slot, slots, session, state);
+        return mayBeOwnSoon ? MAP_IS_OLD : redirectToOwner(slot, slots, session, state);
     }
 
     /// The error for a command on keys or shard channels while the cluster is down; null if it may run. [Admission]
@@ -139,7 +139,7 @@ final class Route {
     }
 
     /// The outcome of a command that needs a frozen slot.
-    static CommandException whileFrozen(int restrictions) {
+    static CommandException frozenSlotOutcome(int restrictions) {
         return (restrictions & ServingState.SLOTS_IN_DOUBT) == 0 ? LATER : CommandException.SLOT_IN_DOUBT;
     }
 
@@ -210,14 +210,14 @@ final class Route {
     /// which keys are here.
     static @Nullable CommandException checkKeys(MovingKeys keys, Command command, Session session, ServingState state) {
         var slots = state.slots();
-        var elsewhere = check(keys.slot(), command, session, state);
-        if (elsewhere != null) {
-            return elsewhere;
+        var redirect = check(keys.slot(), command, session, state);
+        if (redirect != null) {
+            return redirect;
         }
         if (!slots.stateOf(keys.slot()).isMovingKeyByKey()) {
             boolean isAtWrongNode = !slots.isOwnShard(keys.slot()) && keys.present() == 0;
             return isAtWrongNode && command.name.equals("migrate")
-                    ? elsewhere(keys.slot(), slots, session, state)
+                    ? redirectToOwner(keys.slot(), slots, session, state)
                     : null;
         }
         var outcome = checkKeys(keys.slot(), command, session, state, slots, keys.present(), keys.missing());
@@ -254,8 +254,8 @@ final class Route {
         if (!state.isClusterEnabled() || slot == Frame.NO_SLOT) {
             return CommandException.READ_ONLY;
         }
-        var elsewhere = check(slot, command, session, state);
-        return elsewhere == null ? LATER : elsewhere; // this node has become the master again
+        var redirect = check(slot, command, session, state);
+        return redirect == null ? LATER : redirect; // this node has become the master again
     }
 
     /// Whether this is a FUNCTION command on a node that is in no shard yet. `redis-cli --cluster add-node` copies the
@@ -277,7 +277,7 @@ final class Route {
         return master == null ? null : CommandException.ask(slot, state.address(master, session));
     }
 
-    private static CommandException elsewhere(int slot, SlotMap slots, Session session, ServingState state) {
+    private static CommandException redirectToOwner(int slot, SlotMap slots, Session session, ServingState state) {
         var shard = slots.shardOfSlot(slot);
         if (shard == null) {
             return slots.assignedSlots() == HashSlot.COUNT

@@ -111,9 +111,9 @@ final class Router {
 
     void routeTo(int slot, Command command, Session session) {
         if (state.isClusterEnabled()) {
-            var elsewhere = Route.check(slot, command, session, state);
-            if (elsewhere != null) {
-                throw elsewhere;
+            var redirect = Route.check(slot, command, session, state);
+            if (redirect != null) {
+                throw redirect;
             }
         }
     }
@@ -141,7 +141,7 @@ final class Router {
         int restrictions = state.restrictions();
         if ((restrictions & (ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT)) != 0) {
             held.release();
-            throw Route.whileFrozen(restrictions);
+            throw Route.frozenSlotOutcome(restrictions);
         }
     }
 
@@ -190,10 +190,10 @@ final class Router {
 
     /// @param keys the keys of a command, or of all commands of a transaction
     void requireKeys(MovingKeys keys, Command command, Session session) {
-        var elsewhere = Route.checkKeys(keys, command, session, state);
-        if (elsewhere != null) {
+        var redirect = Route.checkKeys(keys, command, session, state);
+        if (redirect != null) {
             held.release();
-            throw elsewhere;
+            throw redirect;
         }
     }
 

@@ -54,11 +54,11 @@ final class ScriptDispatcher implements ScriptCalls {
     private final LoopHandoff handoff;
     private final Session session;
     private final KeyPositions positions = new KeyPositions();
-    private final KeyPositions outerPositions = new KeyPositions();
+    private final KeyPositions declaredKeyPositions = new KeyPositions();
     private final Access access;
 
     private @Nullable Call call;
-    private @Nullable Call outer;
+    private @Nullable Call scriptCall;
     private Bounds bounds = NO_SCRIPT;
     private final BitSet declaredSlots = new BitSet();
     private int restrictions;
@@ -67,10 +67,10 @@ final class ScriptDispatcher implements ScriptCalls {
     private final AtomicReference<Writes> writes = new AtomicReference<>(Writes.ALLOWED);
 
     /// Whether a write has run. Unlike in [#writes], one that may still move to a worker thread does not count.
-    private boolean written;
-    private boolean published;
-    private boolean outerMayMove;
-    private boolean within;
+    private boolean hasWritten;
+    private boolean hasPublished;
+    private boolean scriptMayMove;
+    private boolean staysWithinKeys;
     private boolean isPropagated;
     private int clusterSlot;
 
@@ -101,39 +101,39 @@ final class ScriptDispatcher implements ScriptCalls {
         this.router = router;
         this.handoff = handoff;
         this.session = Session.forScripts(
-                new RespWriter(ByteBufAllocator.DEFAULT), () -> outerMayMove && mayRestart(), access::tryReplicaRoom);
+                new RespWriter(ByteBufAllocator.DEFAULT), () -> scriptMayMove && mayRestart(), access::tryReplicaRoom);
     }
 
     /// Begins a script. Its time is measured from now on. Either the locks of its declared keys or all locks are held.
     ///
     /// @param enoughMemory whether there is memory for writes
-    void begin(Call newOuter, Bounds newBounds, boolean enoughMemory) {
-        outer = newOuter;
+    void begin(Call newScriptCall, Bounds newBounds, boolean enoughMemory) {
+        scriptCall = newScriptCall;
         bounds = newBounds;
         hasRoom = enoughMemory;
         startedNs = timer.sinceNs();
         restrictions = isFromMaster() ? 0 : state.restrictions();
         refusalOfWrites = null;
         writes.setRelease(Writes.ALLOWED);
-        written = false;
-        published = false;
-        within = true;
+        hasWritten = false;
+        hasPublished = false;
+        staysWithinKeys = true;
         isPropagated = true;
         declaredSlots.clear();
-        newOuter.command().findKeys(newOuter, positions);
+        newScriptCall.command().findKeys(newScriptCall, positions);
         for (int i = 0; i < positions.count(); i++) {
-            declaredSlots.set(newOuter.at(positions.at(i)).slot());
+            declaredSlots.set(newScriptCall.at(positions.at(i)).slot());
         }
-        clusterSlot = positions.count() > 0 ? newOuter.at(positions.at(0)).slot() : -1;
-        outerMayMove = newOuter.mayMove();
-        session.actFor(newOuter.session());
-        session.delegation().workFor(newOuter.session());
+        clusterSlot = positions.count() > 0 ? newScriptCall.at(positions.at(0)).slot() : -1;
+        scriptMayMove = newScriptCall.mayMove();
+        session.actFor(newScriptCall.session());
+        session.delegation().workFor(newScriptCall.session());
         session.reply().protocol(2);
         session.dependencies().writtenPosition(0);
     }
 
     private boolean isFromMaster() {
-        return outer != null && outer.session().caller() == Caller.MASTER;
+        return scriptCall != null && scriptCall.session().caller() == Caller.MASTER;
     }
 
     void end() {
@@ -153,17 +153,17 @@ final class ScriptDispatcher implements ScriptCalls {
 
     @Override
     public boolean mayRestart() {
-        return !written && !published && bounds.variables().areUnchanged();
+        return !hasWritten && !hasPublished && bounds.variables().areUnchanged();
     }
 
     @Override
-    public void propagate(boolean does) {
-        isPropagated = does;
+    public void propagate(boolean isEnabled) {
+        isPropagated = isEnabled;
     }
 
     @Override
     public boolean staysWithinKeys() {
-        return within;
+        return staysWithinKeys;
     }
 
     @Override
@@ -179,7 +179,7 @@ final class ScriptDispatcher implements ScriptCalls {
     @Override
     public void run(Slice[] arguments, int count) {
         try {
-            walk(arguments, count);
+            runCommand(arguments, count);
         } catch (CommandException e) {
             counters.error(e.code());
             throw e;
@@ -197,7 +197,7 @@ final class ScriptDispatcher implements ScriptCalls {
         return Authorization.mayRun(current);
     }
 
-    private void walk(Slice[] arguments, int count) {
+    private void runCommand(Slice[] arguments, int count) {
         session.reply().clear();
         var command = finder.find(arguments, count);
         if (command == Command.UNKNOWN || (command.hasSubcommands() && count > 1)) {
@@ -205,7 +205,8 @@ final class ScriptDispatcher implements ScriptCalls {
         }
         boolean isExempt =
                 scriptsMayDebug.get() && command.name.equals("debug") && count > 1 && arguments[1].is("PROTOCOL");
-        var refused = Admission.inScript(command, count, bounds, restrictions, hasRoom || written, isExempt);
+        var refused =
+                Admission.checkScriptCommand(command, count, bounds, restrictions, hasRoom || hasWritten, isExempt);
         if (refused != null) {
             timer.refused(command);
             throw refused;
@@ -215,7 +216,7 @@ final class ScriptDispatcher implements ScriptCalls {
         if (!isPropagated) {
             current.journalNothing();
         }
-        var forbidden = Admission.forbidden(current, Authorization.Context.LUA);
+        var forbidden = Admission.checkPermissions(current, Authorization.Context.LUA);
         if (forbidden != null) {
             timer.refused(command);
             throw forbidden;
@@ -233,23 +234,23 @@ final class ScriptDispatcher implements ScriptCalls {
             throw refusalOfWrites;
         }
         if (command.isWrite
-                && !written
+                && !hasWritten
                 && writes.compareAndExchange(Writes.ALLOWED, Writes.BEGUN) == Writes.FORBIDDEN) {
             throw CommandException.error("Script killed by user");
         }
         try {
             dispatcher.runInScript(session, command, current, Dispatcher.slotOf(command, current));
         } catch (CommandException e) {
-            written |= command.isWrite && (access.changes() > 0 || e == CommandException.REPLY_ABOVE_LIMIT);
+            hasWritten |= command.isWrite && (access.changes() > 0 || e == CommandException.REPLY_ABOVE_LIMIT);
             throw e;
         }
         if (command.isRead) {
-            remember(current);
+            trackReads(current);
         }
         if (command.isWrite) {
-            written = true;
+            hasWritten = true;
         }
-        published |= command.group() == Group.PUBSUB && command.has(Flag.MAY_REPLICATE);
+        hasPublished |= command.group() == Group.PUBSUB && command.has(Flag.MAY_REPLICATE);
     }
 
     /// Whoever stops writes waits only for commands that hold a lock, and a script without keys begins with none.
@@ -263,10 +264,10 @@ final class ScriptDispatcher implements ScriptCalls {
 
     /// Tracks the keys of a command for client-side caching. The keys that a script actually reads are tracked, not its
     /// declared keys.
-    private void remember(Call read) {
-        var script = outer;
+    private void trackReads(Call read) {
+        var script = scriptCall;
         if (script != null && script.session().remembersReads()) {
-            dispatcher.remember(read, script.session());
+            dispatcher.trackReads(read, script.session());
         }
     }
 
@@ -282,7 +283,7 @@ final class ScriptDispatcher implements ScriptCalls {
     private void requireLocks(Command command, Call current) {
         if (!command.hasKeys()) {
             if (command.isRead || command.isWrite) {
-                requireAll();
+                lockAllSlots();
             }
             return;
         }
@@ -294,16 +295,16 @@ final class ScriptDispatcher implements ScriptCalls {
             var key = current.at(positions.at(i));
             int slot = key.slot();
             requireServedHere(slot, command);
-            within &= declaredSlots.get(slot);
+            staysWithinKeys &= declaredSlots.get(slot);
             if (!held.holds(slot)) {
-                takeAnother(slot, command);
+                lockUndeclaredSlot(slot, command);
             }
             if (router.mayHaveMoved(slot)) {
-                requireHere(key, command);
+                requireKeyOnThisNode(key, command);
             }
         }
         if (command.looksElsewhere && !state.isClusterEnabled()) {
-            requireAll();
+            lockAllSlots();
         }
     }
 
@@ -319,16 +320,16 @@ final class ScriptDispatcher implements ScriptCalls {
         }
     }
 
-    private void requireAll() {
-        within = false;
+    private void lockAllSlots() {
+        staysWithinKeys = false;
         if (held.holdsAll()) {
             return;
         }
         if (mayRestart()) {
             throw UndeclaredKeyException.INSTANCE;
         }
-        expectWait();
-        if (!held.tryOthers(EXTRA_LOCK_NS_MAX)) {
+        handOffLoopBeforeWaiting();
+        if (!held.tryLockRemaining(EXTRA_LOCK_NS_MAX)) {
             throw CommandException.SCRIPT_LACKS_LOCKS;
         }
         access.holdsAllLocks(true); // until the script ends
@@ -338,18 +339,18 @@ final class ScriptDispatcher implements ScriptCalls {
         }
     }
 
-    private void takeAnother(int slot, Command command) {
+    private void lockUndeclaredSlot(int slot, Command command) {
         if (mayRestart()) {
             throw UndeclaredKeyException.INSTANCE;
         }
-        expectWait();
-        if (!held.tryAnother(slot, EXTRA_LOCK_NS_MAX, () -> isStillHere(slot, command))) {
+        handOffLoopBeforeWaiting();
+        if (!held.tryLockOneMore(slot, EXTRA_LOCK_NS_MAX, () -> stillServes(slot, command))) {
             throw CommandException.SCRIPT_LACKS_LOCKS;
         }
     }
 
     /// Hands the event loop off if the script may have to wait for the lock of a slow command.
-    private void expectWait() {
+    private void handOffLoopBeforeWaiting() {
         if (longCommands.any()) {
             handoff.begin();
         }
@@ -357,14 +358,14 @@ final class ScriptDispatcher implements ScriptCalls {
 
     /// Whether this node still serves a slot that the running script has just locked. If the slot is frozen, its next
     /// owner may already have the final copy.
-    private boolean isStillHere(int slot, Command command) {
+    private boolean stillServes(int slot, Command command) {
         return !state.isClusterEnabled()
                 || (!state.slots().isFrozen(slot) && Route.check(slot, command, session, state) == null);
     }
 
     /// While a slot is moving, a script may use its declared keys, which were checked before it began, and other keys
     /// only if they are on this node.
-    private void requireHere(Slice key, Command command) {
+    private void requireKeyOnThisNode(Slice key, Command command) {
         if (isDeclared(key)) {
             return;
         }
@@ -377,13 +378,13 @@ final class ScriptDispatcher implements ScriptCalls {
     }
 
     private boolean isDeclared(Slice key) {
-        var script = outer;
+        var script = scriptCall;
         if (script == null) {
             return false;
         }
-        script.command().findKeys(script, outerPositions);
-        for (int i = 0; i < outerPositions.count(); i++) {
-            if (script.at(outerPositions.at(i)).sameAs(key)) {
+        script.command().findKeys(script, declaredKeyPositions);
+        for (int i = 0; i < declaredKeyPositions.count(); i++) {
+            if (script.at(declaredKeyPositions.at(i)).sameAs(key)) {
                 return true;
             }
         }

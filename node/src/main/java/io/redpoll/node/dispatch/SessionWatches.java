@@ -71,16 +71,16 @@ final class SessionWatches {
 
     /// Whether a watched key may have changed on another node, because its slot moves or has moved there.
     boolean hasLostWatchedKey(Transaction transaction) {
-        var now = state.slots();
+        var slots = state.slots();
         return transaction.watched() > 0
-                && transaction.mapVersion() != now.version()
-                && watches.isAny(transaction, (database, key) -> isOutOfSight(now, database, key));
+                && transaction.mapVersion() != slots.version()
+                && watches.isAny(transaction, (database, key) -> mayHaveChangedElsewhere(slots, database, key));
     }
 
-    private boolean isOutOfSight(SlotMap now, int database, Slice key) {
+    private boolean mayHaveChangedElsewhere(SlotMap slots, int database, Slice key) {
         int slot = key.slot();
-        if (!now.stateOf(slot).isMovingKeyByKey()) {
-            return !now.isOwnShard(slot);
+        if (!slots.stateOf(slot).isMovingKeyByKey()) {
+            return !slots.isOwnShard(slot);
         }
         return !held.holds(slot) || !access.keys().existsIn(database, key);
     }

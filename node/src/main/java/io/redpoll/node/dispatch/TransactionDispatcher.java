@@ -32,12 +32,12 @@ final class TransactionDispatcher {
 
     /// After this time, a transaction begins no further change of the cluster, as each keeps a worker waiting.
     private static final long CLUSTER_CHANGES_NS_MAX = TimeUnit.SECONDS.toNanos(30);
-    private static final long STEPS_OF_AN_ARGUMENT = 3;
-    private static final long STEPS_OF_A_KEY = 2;
-    private static final int BYTES_IN_A_STEP = 200;
+    private static final long STEPS_PER_ARGUMENT = 3;
+    private static final long STEPS_PER_KEY = 2;
+    private static final int BYTES_PER_STEP = 200;
 
     /// The most elements that SCAN and similar commands look at if no count is given.
-    private static final long COUNT_BY_DEFAULT = 10;
+    private static final long DEFAULT_COUNT = 10;
 
     private final Dispatcher dispatcher;
     private final ServingState state;
@@ -46,13 +46,13 @@ final class TransactionDispatcher {
     private final HeldSlots held;
     private final Router router;
     private final LoopHandoff handoff;
-    private final CommandJournaller recorder;
+    private final CommandJournaller journaller;
     private final CommandTimer timer;
     private final SessionWatches watchedKeys;
     private final MovingKeys moving;
     private final KeyPositions positions = new KeyPositions();
     private final Requests queued = new Requests();
-    private final MemoryReservation queueRoom = new MemoryReservation(MemoryCeiling.PROCESS);
+    private final MemoryReservation queueReservation = new MemoryReservation(MemoryCeiling.PROCESS);
     private @Nullable Call call;
     private boolean running;
 
@@ -64,7 +64,7 @@ final class TransactionDispatcher {
             HeldSlots held,
             Router router,
             LoopHandoff handoff,
-            CommandJournaller recorder,
+            CommandJournaller journaller,
             CommandTimer timer,
             SessionWatches watchedKeys,
             MovingKeys moving) {
@@ -75,7 +75,7 @@ final class TransactionDispatcher {
         this.held = held;
         this.router = router;
         this.handoff = handoff;
-        this.recorder = recorder;
+        this.journaller = journaller;
         this.timer = timer;
         this.watchedKeys = watchedKeys;
         this.moving = moving;
@@ -102,8 +102,8 @@ final class TransactionDispatcher {
         } else {
             long start = requests.start(request);
             int length = (int) (requests.end(request) - start);
-            try (queueRoom) {
-                if (session.caller() == Caller.CLIENT && !queueRoom.tryRenew(transaction.growthBytes(length))) {
+            try (queueReservation) {
+                if (session.caller() == Caller.CLIENT && !queueReservation.tryRenew(transaction.growthBytes(length))) {
                     throw CommandException.NEEDS_TOO_MUCH;
                 }
                 transaction.add(ByteBufAllocator.DEFAULT, start, length, outer.count());
@@ -132,7 +132,7 @@ final class TransactionDispatcher {
         if (isMovable && handoff.isStandby()) {
             leaveLoop(transaction); // it may take longer than estimated
         }
-        if (isMovable && STEPS_OF_AN_ARGUMENT * transaction.count() > Call.STEPS_ON_LOOP_MAX) {
+        if (isMovable && STEPS_PER_ARGUMENT * transaction.count() > Call.STEPS_ON_LOOP_MAX) {
             leaveLoop(transaction); // first, because it takes long to read as many commands
         }
         if (!queued.tryClearFor(transaction.count(), transaction.arguments())) {
@@ -160,11 +160,11 @@ final class TransactionDispatcher {
             if (transaction.isOvertaken(nowMs) || watchedKeys.hasLostWatchedKey(transaction.watcher())) {
                 session.reply().nilArray();
             } else {
-                if (isMovable && isLong(session, transaction.bytes(), nowMs)) {
+                if (isMovable && isTooSlowForLoop(session, transaction.bytes(), nowMs)) {
                     leaveLoop(transaction);
                 }
                 runLocked(session);
-                dispatcher.serveReady();
+                dispatcher.serveBlockedClients();
             }
         } catch (CommandException e) {
             runsAgain = Route.isHeldBack(e);
@@ -197,7 +197,7 @@ final class TransactionDispatcher {
     /// Takes the locks of all queued and watched keys, or all locks if a command uses other keys as well.
     private void lock(Session session, Transaction transaction) {
         held.begin();
-        boolean everything = false;
+        boolean needsAllSlots = false;
         boolean mayReplicate = false;
         @Nullable Command write = null;
         int slot = Frame.NO_SLOT;
@@ -205,17 +205,17 @@ final class TransactionDispatcher {
             var command = dispatcher.commandOf(session, queued, i);
             write = command.isWrite ? command : write;
             mayReplicate |= command.has(Flag.MAY_REPLICATE) && command.mayWrite(callOf(session, command, i));
-            everything |= command.looksElsewhere || command.group() == Group.SCRIPTING;
+            needsAllSlots |= command.looksElsewhere || command.group() == Group.SCRIPTING;
             if (command.hasKeys()) {
                 var queuedCall = callOf(session, command, i);
                 int first = router.addRouted(session, command, queuedCall);
                 router.requireKeysThawed(queuedCall);
                 slot = first == Frame.NO_SLOT ? slot : first;
             } else {
-                everything |= command.isWrite || command.isRead;
+                needsAllSlots |= command.isWrite || command.isRead;
             }
         }
-        if (everything) {
+        if (needsAllSlots) {
             held.holdAll();
             access.holdsAllLocks(true);
             router.requireNothingFrozen();
@@ -257,16 +257,16 @@ final class TransactionDispatcher {
     /// values before the first command runs, because a transaction cannot restart on another thread once it has
     /// changed something. A script always counts as too much: it may run for any length of time, and holds all
     /// slots meanwhile.
-    private boolean isLong(Session session, int bytes, long nowMs) {
+    private boolean isTooSlowForLoop(Session session, int bytes, long nowMs) {
         access.begin(session.db(), nowMs);
-        long steps = bytes / BYTES_IN_A_STEP;
+        long steps = bytes / BYTES_PER_STEP;
         for (int i = 0; i < queued.count() && steps <= Call.STEPS_ON_LOOP_MAX; i++) {
             var command = dispatcher.commandOf(session, queued, i);
             if (command.group() == Group.SCRIPTING) {
                 return true;
             }
             var queuedCall = callOf(session, command, i);
-            steps += STEPS_OF_AN_ARGUMENT * queuedCall.count() + steps(command, queuedCall);
+            steps += STEPS_PER_ARGUMENT * queuedCall.count() + estimateSteps(command, queuedCall);
             steps += notifications.matchingSteps(queuedCall);
         }
         return steps > Call.STEPS_ON_LOOP_MAX;
@@ -274,12 +274,12 @@ final class TransactionDispatcher {
 
     /// Estimates the work of a command, in steps. A command without the flag FAST counts as if it read all
     /// elements of its keys, because the real number is not known yet.
-    private long steps(Command command, Call queuedCall) {
+    private long estimateSteps(Command command, Call queuedCall) {
         if (!command.hasKeys()) {
-            boolean looksAtAll = command.isRead && !command.has(Flag.FAST);
-            return looksAtAll
-                    ? STEPS_OF_A_KEY
-                            * counted(command, queuedCall, access.keys().count())
+            boolean readsAllKeys = command.isRead && !command.has(Flag.FAST);
+            return readsAllKeys
+                    ? STEPS_PER_KEY
+                            * elementsVisited(command, queuedCall, access.keys().count())
                     : 0;
         }
         long steps = 0;
@@ -289,22 +289,22 @@ final class TransactionDispatcher {
             if (!command.has(Flag.FAST) || access.keys().type(key) == Type.STRING) {
                 steps += access.keys().extent(key);
             } else if (command.syntax().takesCount()) {
-                steps += STEPS_OF_AN_ARGUMENT
-                        * counted(command, queuedCall, access.keys().extent(key));
+                steps += STEPS_PER_ARGUMENT
+                        * elementsVisited(command, queuedCall, access.keys().extent(key));
             }
         }
-        return steps + repetitions(command, queuedCall) + bytesFilled(command, queuedCall) / BYTES_IN_A_STEP;
+        return steps + repetitions(command, queuedCall) + bytesFilled(command, queuedCall) / BYTES_PER_STEP;
     }
 
     /// How many of `elements` elements a command looks at. It is limited by the command's count: the argument after
     /// COUNT, or the last argument of a command like LPOP.
-    private static long counted(Command command, Call queuedCall, long elements) {
+    private static long elementsVisited(Command command, Call queuedCall, long elements) {
         if (!command.syntax().takesCount()) {
             return elements;
         }
         int last = queuedCall.count() - 1;
         boolean endsWithCount = command.syntax().endsWithCount();
-        long count = command.has(Flag.FAST) ? 1 : COUNT_BY_DEFAULT;
+        long count = command.has(Flag.FAST) ? 1 : DEFAULT_COUNT;
         for (int i = 2; i <= last; i++) {
             var argument = queuedCall.at(i);
             if (((i == last && endsWithCount) || queuedCall.at(i - 1).is("COUNT")) && argument.isLong()) {
@@ -318,27 +318,27 @@ final class TransactionDispatcher {
     private static long repetitions(Command command, Call queuedCall) {
         boolean mayRepeat = command.isRead && command.syntax().takesCount() && queuedCall.count() > 2;
         return mayRepeat && queuedCall.at(2).isLong()
-                ? STEPS_OF_AN_ARGUMENT * Math.clamp(-queuedCall.at(2).toLong(), 0, Integer.MAX_VALUE)
+                ? STEPS_PER_ARGUMENT * Math.clamp(-queuedCall.at(2).toLong(), 0, Integer.MAX_VALUE)
                 : 0;
     }
 
     /// How many bytes SETRANGE, SETBIT or BITFIELD may fill with zeros, because of a large offset.
     private static long bytesFilled(Command command, Call queuedCall) {
-        boolean isOfBits = command.group() == Group.BITMAP;
-        if (!command.isWrite || !(isOfBits || command.name.equals("setrange"))) {
+        boolean isBitmapCommand = command.group() == Group.BITMAP;
+        if (!command.isWrite || !(isBitmapCommand || command.name.equals("setrange"))) {
             return 0;
         }
         long offset = 0;
         for (int i = 2; i < queuedCall.count(); i++) {
             var argument = queuedCall.at(i);
-            boolean isOfNumbers = argument.length() > 1 && argument.at(0) == '#'; // of BITFIELD
-            var number = isOfNumbers ? new Slice().point(argument.address() + 1, argument.length() - 1) : argument;
+            boolean isFieldIndex = argument.length() > 1 && argument.at(0) == '#'; // of BITFIELD
+            var number = isFieldIndex ? new Slice().point(argument.address() + 1, argument.length() - 1) : argument;
             if (number.isLong()) {
                 long given = Math.clamp(number.toLong(), 0, Integer.MAX_VALUE * (long) Byte.SIZE);
-                offset = Math.max(offset, isOfNumbers ? given * Long.SIZE : given);
+                offset = Math.max(offset, isFieldIndex ? given * Long.SIZE : given);
             }
         }
-        return isOfBits ? offset / Byte.SIZE : offset;
+        return isBitmapCommand ? offset / Byte.SIZE : offset;
     }
 
     private Call callOf(Session session, Command command, int request) {
@@ -352,7 +352,7 @@ final class TransactionDispatcher {
     }
 
     private void runLocked(Session session) {
-        int mark = session.reply().size();
+        int replyStart = session.reply().size();
         int refusals = session.replyLimit().refusalCount();
         session.reply().array(queued.count());
         dispatcher.beginGroup();
@@ -366,7 +366,7 @@ final class TransactionDispatcher {
                 }
                 runOne(session, i, elapsedNs);
                 if (session.replyLimit().refusalCount() != refusals) {
-                    session.reply().truncate(mark); // the client is closed, but all its commands must run
+                    session.reply().truncate(replyStart); // the client is closed, but all its commands must run
                 }
             }
             if (session.replyLimit().refusalCount() != refusals && session.isOffloaded()) {
@@ -374,7 +374,7 @@ final class TransactionDispatcher {
             }
         } finally {
             timer.leave(entered, call);
-            long position = recorder.endGroup();
+            long position = journaller.endGroup();
             if (position > 0) {
                 session.dependencies().writtenPosition(position);
             }
@@ -385,10 +385,10 @@ final class TransactionDispatcher {
         var command = dispatcher.commandOf(session, queued, index);
         timer.next(command, call);
         var current = callOf(session, command, index);
-        int mark = session.reply().size();
+        int replyStart = session.reply().size();
         boolean failed = false;
         try {
-            var forbidden = Admission.forbidden(current, Authorization.Context.EXEC);
+            var forbidden = Admission.checkPermissions(current, Authorization.Context.EXEC);
             if (forbidden != null) {
                 throw forbidden;
             }
@@ -397,9 +397,9 @@ final class TransactionDispatcher {
             }
             dispatcher.runQueued(session, command, current, queued, index);
         } catch (CommandException e) {
-            failed = dispatcher.refuse(session, command, mark, e);
+            failed = dispatcher.refuse(session, command, replyStart, e);
         }
         long bytes = queued.end(index) - queued.start(index);
-        timer.ran(command, current, bytes, session.reply().size() - mark, failed);
+        timer.ran(command, current, bytes, session.reply().size() - replyStart, failed);
     }
 }

@@ -44,7 +44,7 @@ final class Workers implements Offloader, AutoCloseable {
 
     private final LongCommands longCommands;
     private final AtomicLong undeliveredBytes = new AtomicLong();
-    private final ThreadLocal<OffloadedSession> standIns;
+    private final ThreadLocal<OffloadedSession> offloadedSessions;
     private final BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
     private final ExecutorService threads = new ThreadPoolExecutor(
             COUNT,
@@ -65,7 +65,7 @@ final class Workers implements Offloader, AutoCloseable {
     Workers(KeyWaits waits, LongCommands longCommands, Supplier<Dispatcher> dispatchers) {
         this.waits = waits;
         this.longCommands = longCommands;
-        this.standIns = ThreadLocal.withInitial(() -> new OffloadedSession(dispatchers.get()));
+        this.offloadedSessions = ThreadLocal.withInitial(() -> new OffloadedSession(dispatchers.get()));
         longCommands.whenOverdue(this::refuseWaiting);
     }
 
@@ -78,9 +78,9 @@ final class Workers implements Offloader, AutoCloseable {
         var control = call.control();
         Runnable atEnd = session.isQueueing() ? () -> control.discard(session) : () -> {};
         int keptBytes = Objects.requireNonNullElse(request.unwrap(), request).capacity(); // a slice keeps its buffer
-        var turn = new Turn(session, from, keptBytes, atEnd);
-        session.await(turn);
-        threads.execute(new Task(call.command(), client, request, arguments, turn));
+        var pending = new PendingCommand(session, from, keptBytes, atEnd);
+        session.await(pending);
+        threads.execute(new Task(call.command(), client, request, arguments, pending));
         refuseWaiting();
     }
 
@@ -97,11 +97,11 @@ final class Workers implements Offloader, AutoCloseable {
         for (var queue : waits.queues(-1)) {
             if (queue.isSlow) {
                 queue.isSlow = false;
-                var stay = longCommands.begin(false);
+                var longCommand = longCommands.begin(false);
                 try {
-                    standIns.get().serve(queue);
+                    offloadedSessions.get().serve(queue);
                 } finally {
-                    stay.end();
+                    longCommand.end();
                 }
             }
         }
@@ -121,7 +121,7 @@ final class Workers implements Offloader, AutoCloseable {
         int count = 0;
         long bytes = 0;
         for (var next : waiting) {
-            if (next instanceof Task task && task.turn.isCancelled) {
+            if (next instanceof Task task && task.pending.isCancelled) {
                 boolean isTooMuch = ++count > ABANDONED_MAX || bytes > ABANDONED_BYTES_MAX;
                 bytes += task.bytes;
                 if (isTooMuch && waiting.remove(task)) {
@@ -137,34 +137,34 @@ final class Workers implements Offloader, AutoCloseable {
         private final OffloadedSession.Client client;
         private final ByteBuf request;
         private final int arguments;
-        private final Turn turn;
+        private final PendingCommand pending;
         private final long bytes;
 
-        Task(Command command, OffloadedSession.Client client, ByteBuf request, int arguments, Turn turn) {
+        Task(Command command, OffloadedSession.Client client, ByteBuf request, int arguments, PendingCommand pending) {
             this.command = command;
             this.client = client;
             this.request = request;
             this.arguments = arguments;
-            this.turn = turn;
-            this.bytes = ClientBudget.of(turn.session);
+            this.pending = pending;
+            this.bytes = ClientBudget.of(pending.session);
         }
 
         @Override
         public void run() {
             awaitDelivery();
-            var stay = longCommands.begin(command.looksElsewhere);
+            var longCommand = longCommands.begin(command.looksElsewhere);
             OffloadedSession.Reply reply = null;
             try {
-                var offloaded = standIns.get();
-                turn.offloaded = offloaded;
-                reply = offloaded.run(client, turn, request, arguments);
+                var offloaded = offloadedSessions.get();
+                pending.offloaded = offloaded;
+                reply = offloaded.run(client, pending, request, arguments);
             } catch (CommandException refused) {
-                turn.failure = refused;
+                pending.failure = refused;
             } catch (RuntimeException | AssertionError e) {
                 LOG.log(Level.SEVERE, "Command " + command + " failed because of a bug in Redpoll", e);
             } finally {
-                turn.offloaded = null;
-                stay.end();
+                pending.offloaded = null;
+                longCommand.end();
                 end(reply);
             }
         }
@@ -174,7 +174,7 @@ final class Workers implements Offloader, AutoCloseable {
             if (copy != null) {
                 copy.release();
             }
-            turn.failure = command.name.equals("exec")
+            pending.failure = command.name.equals("exec")
                     ? CommandException.execAborted(CommandException.BUSY)
                     : CommandException.BUSY;
             end(null);
@@ -182,7 +182,7 @@ final class Workers implements Offloader, AutoCloseable {
 
         private void end(OffloadedSession.@Nullable Reply reply) {
             request.release();
-            deliver(reply, turn);
+            deliver(reply, pending);
         }
     }
 
@@ -196,13 +196,13 @@ final class Workers implements Offloader, AutoCloseable {
     }
 
     /// @param reply null if the command did not run, or failed because of a bug in the server
-    private void deliver(OffloadedSession.@Nullable Reply reply, Turn turn) {
+    private void deliver(OffloadedSession.@Nullable Reply reply, PendingCommand pending) {
         int bytes = reply == null || reply.bytes() == null ? 0 : reply.bytes().capacity();
         undeliveredBytes.addAndGet(bytes);
         try {
-            turn.session.connection().execute(() -> {
+            pending.session.connection().execute(() -> {
                 undeliveredBytes.addAndGet(-bytes);
-                turn.end(reply);
+                pending.end(reply);
             });
         } catch (RejectedExecutionException closed) {
             release(reply); // the node is shutting down
@@ -216,7 +216,7 @@ final class Workers implements Offloader, AutoCloseable {
     }
 
     /// A session's wait for its command to finish on a worker thread. Used on the session's event loop.
-    private final class Turn implements Waiting, CommandOrigin {
+    private final class PendingCommand implements Waiting, CommandOrigin {
         private final Session session;
         private final ClientLoop loop;
         private final int requestBytes;
@@ -237,7 +237,7 @@ final class Workers implements Offloader, AutoCloseable {
         private volatile @Nullable CommandException interruption;
 
         /// @param atEnd completes the command before its session continues
-        Turn(Session session, ClientLoop loop, int requestBytes, Runnable atEnd) {
+        PendingCommand(Session session, ClientLoop loop, int requestBytes, Runnable atEnd) {
             this.session = session;
             this.loop = loop;
             this.requestBytes = requestBytes;
@@ -246,8 +246,8 @@ final class Workers implements Offloader, AutoCloseable {
 
         @Override
         public long bytes() {
-            var working = offloaded;
-            return requestBytes + (working == null ? 0L : working.replyBytes());
+            var workerSession = offloaded;
+            return requestBytes + (workerSession == null ? 0L : workerSession.replyBytes());
         }
 
         @Override

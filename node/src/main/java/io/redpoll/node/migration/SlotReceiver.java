@@ -221,7 +221,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         /// keys may have been lost.
         private long masterPeriod;
 
-        /// The [number of flushes][DispatchContext#flushes()] before the first key arrived.
+        /// The number of flushes before the first key arrived.
         private long flushes;
 
         private long ownBufferedBytes;

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 /// key. Used by one thread.
 public final class Applier implements DispatchControl, KeyChangeListener, AutoCloseable {
     /// How many keys are prefetched into the CPU cache together.
-    private static final int TOUCHED = 64;
+    private static final int PREFETCH_KEYS_MAX = 64;
 
     /// Slices for more arguments than this are not kept for the next batch.
     private static final int ARGUMENTS_KEPT_MAX = 1024;
@@ -71,14 +71,14 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private final Requests requests = new Requests();
     private final KeyPositions positions = new KeyPositions();
     private final Slice name = new Slice();
-    private final Slice[] touched = new Slice[TOUCHED];
+    private final Slice[] prefetchedKeys = new Slice[PREFETCH_KEYS_MAX];
     private final ReceivedLibraries libraries = new ReceivedLibraries();
     private Slice[] arguments = new Slice[0];
     private @Nullable ReplayedScript script;
     private boolean defersBroadcasts;
 
     /// Set while a slow record holds locks.
-    private LongCommands.@Nullable Running slow;
+    private LongCommands.@Nullable Running longCommand;
 
     /// @param isServed whether clients use the keyspace
     /// @param failed see [Appliers#forFile]; null if every command must succeed
@@ -101,15 +101,15 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         this.access = keyspace.access();
         this.longCommands = longCommands;
         this.held = new HeldSlots(keyspace.locks(), longCommands);
-        held.bePatient();
+        held.disableTimeout();
         this.session = Session.withoutClient(
                 Caller.REPLAY, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
         this.call = new Call(this, access, session, Command.UNKNOWN);
         session.replyLimit().discardReplies();
         call.discardLongRecords();
         access.listen(this);
-        for (int i = 0; i < TOUCHED; i++) {
-            touched[i] = new Slice();
+        for (int i = 0; i < PREFETCH_KEYS_MAX; i++) {
+            prefetchedKeys[i] = new Slice();
         }
     }
 
@@ -124,9 +124,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         session.db(db);
         try {
             if (requests.count() == 1 && next == end) {
-                var only = find(0);
-                call.begin(session, only, requests, 0);
-                runAlone(only);
+                var command = find(0);
+                call.begin(session, command, requests, 0);
+                runAlone(command);
             } else {
                 runTogether(address, next, end);
             }
@@ -172,9 +172,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// Tells the event loops not to wait for the locks of this record. They hold only its readers back.
     @Override
     public void handOffLoop() {
-        if (slow == null && isServed && held.holdsAny()) {
-            slow = longCommands.begin(held.holdsAll());
-            held.keepForLong();
+        if (longCommand == null && isServed && held.holdsAny()) {
+            longCommand = longCommands.begin(held.holdsAll());
+            held.markLongHold();
         }
     }
 
@@ -183,10 +183,10 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         if (!defersBroadcasts) {
             broadcast();
         }
-        var ended = slow;
+        var ended = longCommand;
         if (ended != null) {
-            slow = null;
-            held.keepBriefly();
+            longCommand = null;
+            held.clearLongHold();
             ended.end();
         }
     }
@@ -280,8 +280,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// Applies commands of a file that have one key each.
     void applyEach(CommandBatch batch, Runnable afterCommand) {
         for (int i = 0; i < batch.count(); i++) {
-            if (i % TOUCHED == 0) {
-                touch(batch, i);
+            if (i % PREFETCH_KEYS_MAX == 0) {
+                prefetch(batch, i);
             }
             int count = batch.arguments(i);
             if (count > arguments.length) {
@@ -299,16 +299,16 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     /// Prefetches the keys of the commands from index `first` on into the CPU cache.
-    private void touch(CommandBatch batch, int first) {
+    private void prefetch(CommandBatch batch, int first) {
         int count = 0;
-        for (int i = first; i < Math.min(batch.count(), first + TOUCHED); i++) {
+        for (int i = first; i < Math.min(batch.count(), first + PREFETCH_KEYS_MAX); i++) {
             if (batch.database(i) == batch.database(first)) {
-                batch.argument(i, batch.command(i).firstKey, touched[count]);
+                batch.argument(i, batch.command(i).firstKey, prefetchedKeys[count]);
                 count++;
             }
         }
         access.begin(batch.database(first), Access.BEFORE_ALL);
-        access.touch(touched, count);
+        access.touch(prefetchedKeys, count);
     }
 
     private void growArguments(int count) {
@@ -356,11 +356,11 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     private Command find(int request) {
-        return known(
+        return requireKnown(
                 finder.find(requests, request), name.point(requests.address(request, 0), requests.length(request, 0)));
     }
 
-    private static Command known(Command found, Slice name) {
+    private static Command requireKnown(Command found, Slice name) {
         if (found == Command.UNKNOWN || found.hasSubcommands()) {
             throw new IllegalStateException("a record holds the unknown command '" + name + "'");
         }
@@ -370,12 +370,12 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// Locks the slots of the parsed commands, and of those from `next` on, which it parses in their place.
     private void lockAll(long next, long end) {
         held.begin();
-        boolean everything = addParsedSlots();
+        boolean needsAllSlots = addParsedSlots();
         for (long at = next; at < end; ) {
             at = read(at, end);
-            everything |= addParsedSlots();
+            needsAllSlots |= addParsedSlots();
         }
-        if (everything) {
+        if (needsAllSlots) {
             held.holdAll();
         } else {
             held.lockAdded();
@@ -384,7 +384,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     /// Returns whether a command needs all slots.
     private boolean addParsedSlots() {
-        boolean everything = false;
+        boolean needsAllSlots = false;
         for (int i = 0; i < requests.count(); i++) {
             var command = find(i);
             call.begin(session, command, requests, i);
@@ -392,9 +392,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             for (int k = 0; k < positions.count(); k++) {
                 held.add(call.at(positions.at(k)).slot());
             }
-            everything |= command.looksElsewhere || (!command.hasKeys() && command.isWrite);
+            needsAllSlots |= command.looksElsewhere || (!command.hasKeys() && command.isWrite);
         }
-        return everything;
+        return needsAllSlots;
     }
 
     private void runParsed(long beganNs) {

@@ -24,7 +24,7 @@ import java.util.function.BooleanSupplier;
 ///
 /// Used by one thread, which holds no slot lock. The selected database and an open transaction persist between calls.
 public final class MasterStreamApplier implements AutoCloseable {
-    private static final long LATER_MS = 5;
+    private static final long RETRY_DELAY_MS = 5;
 
     // Longer command names are truncated in the log.
     private static final int NAME_BYTES_MAX = 64;
@@ -38,9 +38,9 @@ public final class MasterStreamApplier implements AutoCloseable {
     private final int databases;
     private final BiConsumer<String, String> failed;
     private final RespReader reader = new RespReader(RespLimits.MASTER);
-    private final RespReader rest = new RespReader(RespLimits.INTERNAL);
+    private final RespReader remainderReader = new RespReader(RespLimits.INTERNAL);
     private final Requests requests = new Requests();
-    private final Slice word = new Slice();
+    private final Slice token = new Slice();
     private Session session = newSession();
     private boolean isAcknowledgementWanted;
     private long openBytes;
@@ -52,7 +52,7 @@ public final class MasterStreamApplier implements AutoCloseable {
         this.dispatcher = dispatcher;
         this.databases = databases;
         this.failed = failed;
-        dispatcher.waitForLocks();
+        dispatcher.disableLockTimeout();
     }
 
     private static Session newSession() {
@@ -86,11 +86,11 @@ public final class MasterStreamApplier implements AutoCloseable {
     /// Runs the complete commands, waiting while they are held back. The caller passes the remaining bytes again,
     /// together with the next data.
     ///
-    /// @param givenUp checked while commands are held back; true ends the wait
+    /// @param isCancelled checked while commands are held back; true ends the wait
     /// @return the number of bytes consumed by the commands that ran
     /// @throws IllegalStateException if the bytes are not commands, select a database that does not exist, delete
     ///     slots, or make a command, a transaction or a reply too large
-    public long run(long address, long length, BooleanSupplier givenUp) throws InterruptedException {
+    public long run(long address, long length, BooleanSupplier isCancelled) throws InterruptedException {
         if (!CommandMemory.heapHasRoomFor(reader.knownArguments())) {
             throw new IllegalStateException("it sent a command with too many arguments for the heap");
         }
@@ -107,19 +107,19 @@ public final class MasterStreamApplier implements AutoCloseable {
             if (session.isClosing()) {
                 throw new IllegalStateException("it sent a command whose reply is too large");
             }
-            look(count);
+            checkReplies(count);
             session.reply().clear();
             if (count > 0) {
-                noteTransaction(count);
+                updateOpenBytes(count);
                 requireRoomForTransaction();
                 done = requests.end(count - 1);
                 requests.clear();
-                rest.read(done, next, requests, Integer.MAX_VALUE);
-            } else if (givenUp.getAsBoolean()) {
+                remainderReader.read(done, next, requests, Integer.MAX_VALUE);
+            } else if (isCancelled.getAsBoolean()) {
                 return done - address;
             } else {
-                Thread.sleep(LATER_MS);
-                comeBack();
+                Thread.sleep(RETRY_DELAY_MS);
+                cancelWait();
             }
         }
         requests.shrink();
@@ -131,10 +131,10 @@ public final class MasterStreamApplier implements AutoCloseable {
     private void requireDatabases() {
         for (int i = 0; i < requests.count(); i++) {
             if (name(i).is("SELECT") && requests.arguments(i) == 2) {
-                word.point(requests.address(i, 1), requests.length(i, 1));
-                if (!word.isLong() || word.toLong() < 0 || word.toLong() >= databases) {
+                token.point(requests.address(i, 1), requests.length(i, 1));
+                if (!token.isLong() || token.toLong() < 0 || token.toLong() >= databases) {
                     throw new IllegalStateException("it uses database %s, and there are %d here (databases)"
-                            .formatted(word.begin(20), databases));
+                            .formatted(token.begin(20), databases));
                 }
             }
         }
@@ -162,7 +162,7 @@ public final class MasterStreamApplier implements AutoCloseable {
     }
 
     /// Ends the wait of a command that was held back, so that it can be run again.
-    private void comeBack() {
+    private void cancelWait() {
         var waiting = session.waiting();
         if (waiting != null) {
             waiting.cancel();
@@ -171,7 +171,7 @@ public final class MasterStreamApplier implements AutoCloseable {
     }
 
     /// Adds up the size of an open transaction, from its MULTI on.
-    private void noteTransaction(int count) {
+    private void updateOpenBytes(int count) {
         if (!session.isQueueing()) {
             openBytes = 0;
             return;
@@ -194,7 +194,7 @@ public final class MasterStreamApplier implements AutoCloseable {
     }
 
     /// Looks for errors in the replies to the first `count` requests. REPLCONF GETACK has no reply.
-    private void look(int count) {
+    private void checkReplies(int count) {
         var replies =
                 new Slice().point(session.reply().address(), session.reply().size());
         int at = 0;
@@ -208,28 +208,28 @@ public final class MasterStreamApplier implements AutoCloseable {
                 while (replies.at(end) != '\r') {
                     end++;
                 }
-                word.point(replies.address() + at + 1, end - at - 1);
+                token.point(replies.address() + at + 1, end - at - 1);
                 byte type = replies.at(at);
                 at = end + 2;
                 if (type == '-') {
-                    failed(request, word.begin(ERROR_BYTES_MAX));
+                    reportError(request, token.begin(ERROR_BYTES_MAX));
                 } else if (type == '*') {
-                    values += Math.max(0, word.toLong());
-                } else if (type == '$' && word.toLong() >= 0) {
-                    at += (int) word.toLong() + 2;
+                    values += Math.max(0, token.toLong());
+                } else if (type == '$' && token.toLong() >= 0) {
+                    at += (int) token.toLong() + 2;
                 }
             }
         }
     }
 
-    private void failed(int request, String error) {
+    private void reportError(int request, String error) {
         if (!name(request).is("CLUSTER")) { // SYNCSLOTS only reports the state of a slot migration
             failed.accept(name(request).begin(NAME_BYTES_MAX), error);
         }
     }
 
     private Slice name(int request) {
-        return word.point(requests.address(request, 0), requests.length(request, 0));
+        return token.point(requests.address(request, 0), requests.length(request, 0));
     }
 
     /// Whether the master has asked for an acknowledgement since the last call.

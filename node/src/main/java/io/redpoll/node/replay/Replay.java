@@ -44,7 +44,7 @@ public final class Replay implements AutoCloseable {
         void runIfNeeded(Keyspace loaded, Runnable releaseCaches);
     }
 
-    private final Applier alone;
+    private final Applier serialApplier;
     private final Runnable afterCommand;
     private final List<Lane> lanes = new ArrayList<>();
     private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
@@ -54,7 +54,7 @@ public final class Replay implements AutoCloseable {
     public Replay(Appliers appliers, Keyspace keyspace, Compaction compaction) {
         Runnable releaseCaches = this::releaseCaches;
         afterCommand = () -> compaction.runIfNeeded(keyspace, releaseCaches);
-        alone = appliers.forFile(keyspace, this::failed);
+        serialApplier = appliers.forFile(keyspace, this::recordFailure);
         int count = MemoryCeiling.PROCESS.bytes() > 0
                 ? 1
                 : Math.clamp(
@@ -62,7 +62,7 @@ public final class Replay implements AutoCloseable {
                         1,
                         Runtime.getRuntime().availableProcessors());
         for (int i = 0; i < count; i++) {
-            lanes.add(new Lane(appliers.forFile(keyspace, this::failed), i));
+            lanes.add(new Lane(appliers.forFile(keyspace, this::recordFailure), i));
         }
     }
 
@@ -73,12 +73,12 @@ public final class Replay implements AutoCloseable {
     /// @throws IllegalArgumentException if there is no such command
     /// @throws IllegalStateException if an earlier command could not be run
     public void apply(int db, Slice[] arguments, int count) {
-        var command = alone.find(arguments, count);
+        var command = serialApplier.find(arguments, count);
         if (command.hasOneKey() && count > command.firstKey && count <= CommandBatch.ARGUMENTS_MAX) {
             lane(arguments[command.firstKey].slot()).batch().add(command, db, arguments, count);
         } else {
             finish();
-            alone.apply(command, db, arguments, count);
+            serialApplier.apply(command, db, arguments, count);
             afterCommand.run();
         }
     }
@@ -91,15 +91,15 @@ public final class Replay implements AutoCloseable {
         }
     }
 
-    /// A single lane never runs at the same time as [#alone]. With several, there is no limit to keep.
+    /// A single lane never runs at the same time as [#serialApplier]. With several, there is no limit to keep.
     private void releaseCaches() {
         if (lanes.size() == 1) {
-            alone.releaseCachedBlocks();
+            serialApplier.releaseCachedBlocks();
             lanes.getFirst().applier.releaseCachedBlocks();
         }
     }
 
-    private synchronized void failed(String error) {
+    private synchronized void recordFailure(String error) {
         if (failedCount == 0) {
             firstFailure = error;
         }
@@ -136,7 +136,7 @@ public final class Replay implements AutoCloseable {
     @Override
     public void close() {
         lanes.forEach(Lane::close);
-        alone.close();
+        serialApplier.close();
     }
 
     private void applyAndClear(Applier applier, CommandBatch batch) {
@@ -200,7 +200,7 @@ public final class Replay implements AutoCloseable {
             free.acquireUninterruptibly(BATCHES);
             free.release(BATCHES);
             if (filling.count() > 0) {
-                applyAndClear(alone, filling);
+                applyAndClear(serialApplier, filling);
             }
         }
 

@@ -72,7 +72,7 @@ public final class ClientPauseCommands implements Family {
 
     private synchronized void lapse() {
         isTimed = false;
-        long leftMs = pauses.lapse(clock.nowNs());
+        long leftMs = pauses.endClientPauseIfDue(clock.nowNs());
         if (leftMs > 0) {
             lapseIn(leftMs);
         }

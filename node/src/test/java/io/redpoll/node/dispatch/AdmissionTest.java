@@ -205,7 +205,7 @@ class AdmissionTest {
         assertEquals("", replies.getLast());
         assertEquals("$3\r\nold", loop.client(dispatch).ask("GET {k}"));
         dispatch.pauses().end(ServingState.PAUSED);
-        loop.turn();
+        loop.runTasks();
         assertTrue(client.ask(way.lines().getLast()).endsWith("OK"), "it is sent again, as the connection does");
     }
 
@@ -245,13 +245,13 @@ class AdmissionTest {
         state.restrict(rule.restriction);
         assertTrue(writer.ask("LPUSH from x").startsWith("-" + rule.code));
         dispatch.keyWaits().resumeAll();
-        loop.turn();
-        assertEquals("", blocked.heard());
+        loop.runTasks();
+        assertEquals("", blocked.takeReplies());
         state.lift(rule.restriction);
         config.maxmemoryBytes(0);
         assertEquals(":1", writer.ask("LPUSH from x"));
-        loop.turn();
-        assertEquals("$1\r\nx", blocked.heard());
+        loop.runTasks();
+        assertEquals("$1\r\nx", blocked.takeReplies());
     }
 
     @Test

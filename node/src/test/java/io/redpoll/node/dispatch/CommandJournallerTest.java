@@ -89,52 +89,53 @@ class CommandJournallerTest {
     @Test
     void failedRecordInAHighDatabaseLeavesNothingBehind() {
         journal.activate();
-        var recorder = new CommandJournaller(journal);
+        var journaller = new CommandJournaller(journal);
         long end = journal.end();
 
         assertThrows(
                 BufferTooLongException.class,
-                () -> recorder.record(set("v"), 256, 1, 1, BufferTooLongException.BYTES_MAX));
+                () -> journaller.record(set("v"), 256, 1, 1, BufferTooLongException.BYTES_MAX));
 
         assertEquals(end, journal.end());
-        assertTrue(recorder.record(set("v"), 0, 1, 0, 0) > end);
+        assertTrue(journaller.record(set("v"), 0, 1, 0, 0) > end);
     }
 
     /// The record of a transaction or script has to fit into one buffer.
     @Test
     void aCommandThatWouldMakeARecordTooLongIsRefusedBeforeItRuns() {
         journal.activate();
-        var recorder = new CommandJournaller(journal, 1000);
-        recorder.beginGroup();
-        assertDoesNotThrow(() -> recorder.requireRoom(set("v".repeat(2000))), "one command always fits");
-        recorder.record(set("v".repeat(600)), 0, 1, 0, 0);
-        assertDoesNotThrow(() -> recorder.requireRoom(set("v".repeat(100))));
+        var journaller = new CommandJournaller(journal, 1000);
+        journaller.beginGroup();
+        assertDoesNotThrow(() -> journaller.requireRoom(set("v".repeat(2000))), "one command always fits");
+        journaller.record(set("v".repeat(600)), 0, 1, 0, 0);
+        assertDoesNotThrow(() -> journaller.requireRoom(set("v".repeat(100))));
         assertEquals(
                 CommandException.TRANSACTION_TOO_LONG,
-                assertThrows(CommandException.class, () -> recorder.requireRoom(set("v".repeat(600)))));
+                assertThrows(CommandException.class, () -> journaller.requireRoom(set("v".repeat(600)))));
     }
 
     @Test
     void recordThatHasBecomeFarTooLongIsSplit() {
         journal.activate();
-        var recorder = new CommandJournaller(journal, 1000);
-        recorder.beginGroup();
-        recorder.record(set("v".repeat(600)), 0, 1, 0, 0);
+        var journaller = new CommandJournaller(journal, 1000);
+        journaller.beginGroup();
+        journaller.record(set("v".repeat(600)), 0, 1, 0, 0);
 
-        recorder.record(set("v".repeat(2800)), 0, 1, 0, 0);
+        journaller.record(set("v".repeat(2800)), 0, 1, 0, 0);
 
         assertTrue(journal.end() > 600 && journal.end() < 2800, "the first part is in the journal");
-        assertTrue(recorder.endGroup() > 3400);
+        assertTrue(journaller.endGroup() > 3400);
     }
 
     @Test
     void incompleteCommandOfAFailedCallIsLeftOut() {
         journal.activate();
-        var recorder = new CommandJournaller(journal);
+        var journaller = new CommandJournaller(journal);
         var call = set("v");
         call.journalAs(1).bulk("FLUSHALL");
         long start = journal.end();
-        long bytes = recorder.recordKeys(call, CommandException.INTERNAL, new KeyPositions(), _ -> true, 0, 1) - start;
+        long bytes =
+                journaller.recordKeys(call, CommandException.INTERNAL, new KeyPositions(), _ -> true, 0, 1) - start;
         call.clearRecord();
 
         call.journalAs(1).bulk("FLUSHALL");
@@ -142,7 +143,7 @@ class CommandJournallerTest {
 
         assertEquals(
                 start + 2 * bytes,
-                recorder.recordKeys(call, CommandException.INTERNAL, new KeyPositions(), _ -> true, 0, 1));
+                journaller.recordKeys(call, CommandException.INTERNAL, new KeyPositions(), _ -> true, 0, 1));
     }
 
     @ParameterizedTest

@@ -122,7 +122,7 @@ class KeyWaitsTest {
         state.slots(TwoNodes.map(TwoNodes.SELF));
         var dispatch = dispatch(state);
         loop.client(dispatch).ask("BLPOP foo 0");
-        loop.turn();
+        loop.runTasks();
         for (int i = 0; i < 100; i++) {
             dispatch.keyWaits().resumeAll();
         }
@@ -146,12 +146,12 @@ class KeyWaitsTest {
         var client = loop.client(dispatch);
         assertEquals("", client.ask("BLPOP foo 0"));
         dispatch.keyWaits().redirectAll();
-        loop.turn();
+        loop.runTasks();
         assertTrue(client.session.isWaiting());
         state.slots(TwoNodes.map(TwoNodes.OTHER));
         dispatch.keyWaits().redirectAll();
-        loop.turn();
-        assertEquals("-MOVED 12182 there:2", client.heard());
+        loop.runTasks();
+        assertEquals("-MOVED 12182 there:2", client.takeReplies());
         assertFalse(client.session.isWaiting());
         assertEquals(0, dispatch.keyWaits().keyCount());
     }
@@ -163,10 +163,10 @@ class KeyWaitsTest {
         assertEquals("", client.ask("BLPOP foo bar 0"));
         assertEquals(2, dispatch.keyWaits().keyCount());
         dispatch.keyWaits().failAll();
-        loop.turn();
+        loop.runTasks();
         assertEquals(
                 "-UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)",
-                client.heard());
+                client.takeReplies());
         assertEquals(0, dispatch.keyWaits().keyCount());
     }
 
@@ -184,12 +184,12 @@ class KeyWaitsTest {
             assertEquals("+OK", other.ask("SET foo x"));
             assertEquals("", watching.ask("WATCHING foo"));
             assertEquals("+OK", other.ask("SET foo y"));
-            loop.turn();
+            loop.runTasks();
             assertTrue(watching.session.isWaiting());
             assertEquals(1, dispatch.keyWaits().keyCountFailingOnDeletion());
             loss.lines().forEach(other::ask);
-            loop.turn();
-            assertEquals(errors.get(loss), watching.heard(), loss);
+            loop.runTasks();
+            assertEquals(errors.get(loss), watching.takeReplies(), loss);
             other.ask("DEL foo");
         }
     }
@@ -203,8 +203,8 @@ class KeyWaitsTest {
             var record = Slice.of("*3\r\n$3\r\nSET\r\n$3\r\nfoo\r\n$5\r\nready\r\n");
             applier.apply(0, record.address(), record.length());
         }
-        loop.turn();
-        assertEquals("+OK", watching.heard());
+        loop.runTasks();
+        assertEquals("+OK", watching.takeReplies());
     }
 
     @Test
@@ -218,11 +218,11 @@ class KeyWaitsTest {
             var record = Slice.of("*3\r\n$5\r\nRPUSH\r\n$3\r\nfoo\r\n$1\r\nx\r\n");
             applier.apply(0, record.address(), record.length());
         }
-        loop.turn();
-        assertEquals("", waiting.heard());
+        loop.runTasks();
+        assertEquals("", waiting.takeReplies());
         dispatch.pauses().end(ServingState.PAUSED);
-        loop.turn();
-        assertEquals("*2\r\n$3\r\nfoo\r\n$1\r\nx", waiting.heard());
+        loop.runTasks();
+        assertEquals("*2\r\n$3\r\nfoo\r\n$1\r\nx", waiting.takeReplies());
     }
 
     /// The write has already run when it turns out that the blocked client needs a lock that another thread holds.
@@ -238,13 +238,13 @@ class KeyWaitsTest {
         keyspace.locks().lock(slot);
         var replies = write.lines().map(writer::ask).toList();
         assertTrue(List.of(":1", "*1\r\n:1").contains(replies.getLast()), replies::toString);
-        loop.turn();
-        assertEquals("", blocked.heard());
+        loop.runTasks();
+        assertEquals("", blocked.takeReplies());
         assertEquals(":1", writer.ask("LLEN foo"));
         keyspace.locks().unlock(slot);
         slow.end();
-        loop.turn();
-        assertEquals("$1\r\nx", blocked.heard());
+        loop.runTasks();
+        assertEquals("$1\r\nx", blocked.takeReplies());
         assertEquals(":0", writer.ask("LLEN foo"));
         assertEquals(":1", writer.ask("LLEN bar"));
     }
@@ -260,8 +260,8 @@ class KeyWaitsTest {
         loop.client(dispatch).ask("LPUSH foo x");
         assertEquals(0, loop.pendingTasks(), "the event loop must not spin");
         keyspace.locks().unlock(slot);
-        loop.turnLater();
-        assertEquals("$1\r\nx", blocked.heard());
+        loop.runScheduledTasks();
+        assertEquals("$1\r\nx", blocked.takeReplies());
         slow.end();
     }
 

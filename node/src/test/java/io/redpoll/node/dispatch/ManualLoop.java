@@ -39,18 +39,18 @@ final class ManualLoop {
     }
 
     /// Runs the tasks that are due, including tasks that they add.
-    void turn() {
+    void runTasks() {
         for (var task = tasks.poll(); task != null; task = tasks.poll()) {
             task.run();
         }
     }
 
-    /// Like [#turn()], after the delays of all tasks that have been scheduled so far.
-    void turnLater() {
+    /// Like [#runTasks()], after the delays of all tasks that have been scheduled so far.
+    void runScheduledTasks() {
         for (var task = scheduled.poll(); task != null; task = scheduled.poll()) {
             tasks.add(task);
         }
-        turn();
+        runTasks();
     }
 
     final class Client extends DiscardingConnection {
@@ -75,11 +75,11 @@ final class ManualLoop {
             var requests = new Requests();
             new RespReader(RespLimits.INTERNAL).read(bytes.address(), bytes.address() + bytes.length(), requests, 1);
             dispatcher.run(session, requests);
-            return heard();
+            return takeReplies();
         }
 
         /// All replies since the last call.
-        String heard() {
+        String takeReplies() {
             var bytes = reply.take();
             if (bytes == null) {
                 return "";
@@ -92,10 +92,10 @@ final class ManualLoop {
         /// Runs the loop until a worker thread's reply has arrived.
         String awaitReply() {
             Await.until("a reply", () -> {
-                turn();
+                runTasks();
                 return !session.isWaiting();
             });
-            return heard();
+            return takeReplies();
         }
 
         /// Lets its slow commands move to worker threads.

@@ -298,12 +298,12 @@ class MovingSlotTest {
         assertEquals("", blocked.ask("BLPOP {k}list 0"));
         state.slots(map(SELF, OTHER));
         dispatch.keyWaits().redirectAll();
-        loop.turn();
-        assertEquals("", blocked.heard());
+        loop.runTasks();
+        assertEquals("", blocked.takeReplies());
         state.slots(map(OTHER, null));
         dispatch.keyWaits().redirectAll();
-        loop.turn();
-        assertEquals(MOVED, blocked.heard());
+        loop.runTasks();
+        assertEquals(MOVED, blocked.takeReplies());
     }
 
     @Test
@@ -312,14 +312,14 @@ class MovingSlotTest {
         var blocked = loop.client(dispatch);
         assertEquals("+OK", blocked.ask("ASKING"));
         assertEquals("", blocked.ask("BLPOP {k}list 0"));
-        loop.turn();
-        assertEquals("", blocked.heard());
+        loop.runTasks();
+        assertEquals("", blocked.takeReplies());
         state.slots(map(SELF, null));
         dispatch.keyWaits().redirectAll();
-        loop.turn();
+        loop.runTasks();
         assertEquals(":1", client.ask("LPUSH {k}list x"));
-        loop.turn();
-        assertEquals("*2\r\n$7\r\n{k}list\r\n$1\r\nx", blocked.heard());
+        loop.runTasks();
+        assertEquals("*2\r\n$7\r\n{k}list\r\n$1\r\nx", blocked.takeReplies());
     }
 
     /// The target may get the map slightly later than the source. It must not redirect clients back before it has
@@ -391,7 +391,7 @@ class MovingSlotTest {
         assertEquals("+OK", loop.client(dispatch).ask("SET other 1"));
         state.freeze(List.of());
         dispatch.pauses().end(ServingState.SLOTS_FROZEN);
-        loop.turn();
+        loop.runTasks();
         assertFalse(client.session.isWaiting());
         assertNotEquals("", client.ask(command), "it is sent again, as the connection does");
     }

@@ -66,7 +66,7 @@ class PausesTest {
         var loop = new ManualLoop();
         var client = loop.client(dispatch);
         client.ask("HELDBACK k");
-        loop.turn();
+        loop.runTasks();
         return client.session.isWaiting();
     }
 

@@ -45,7 +45,7 @@ class TurnLimitTest {
                 flood.stream().filter(client -> client.session.isWaiting()).toList();
         assertTrue(waiting.size() >= 14, waiting.size() + " clients wait");
         assertEquals("+OK", client(dispatcher).ask("SHORTREPORT"));
-        loop.turnLater();
+        loop.runScheduledTasks();
         assertFalse(waiting.getFirst().session.isWaiting());
         assertEquals("+OK", waiting.getFirst().ask("LONGREPORT"), "it is sent again, as the connection does");
     }

@@ -309,10 +309,10 @@ class UnderestimatedWorkTest {
 
         consumer.ask("BLMOVE jobs done LEFT LEFT 0");
         Await.until("the worker has finished", () -> {
-            loop.turn();
+            loop.runTasks();
             return !consumer.session.isWaiting() || consumer.session.waiting() instanceof KeyWait;
         });
-        assertEquals("", consumer.heard());
+        assertEquals("", consumer.takeReplies());
         Await.until("its locks are free", () -> !dispatch.longCommands().any());
 
         producer.ask("RPUSH jobs job");
@@ -461,7 +461,8 @@ class UnderestimatedWorkTest {
         loop.client(dispatch).ask("SET k v");
 
         assertEquals("$5\r\nwaker", clients.getLast().awaitReply());
-        assertTrue(clients.getFirst().heard().endsWith(Thread.currentThread().getName()));
+        assertTrue(
+                clients.getFirst().takeReplies().endsWith(Thread.currentThread().getName()));
     }
 
     @Test

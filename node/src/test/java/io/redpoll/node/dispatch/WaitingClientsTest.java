@@ -132,11 +132,11 @@ class WaitingClientsTest {
         var client = loop.client(dispatch);
         client.ask("RETRYWAIT k");
         var wait = Objects.requireNonNull(client.session.waiting());
-        loop.turnLater();
+        loop.runScheduledTasks();
         int retriesBefore = retries.get();
 
         wait.cancel();
-        loop.turnLater();
+        loop.runScheduledTasks();
 
         assertEquals(retriesBefore, retries.get());
     }
