@@ -18,7 +18,7 @@ public final class Access {
 
     /// A time at which no key has expired. Used for replay and on replicas, because only the master decides when keys
     /// are deleted.
-    public static final long BEFORE_ALL = 0;
+    public static final long BEFORE_ALL = ExpiryTime.BEFORE_ALL;
 
     private static final int UNCHECKED_NAME_BYTES_MAX = 1 << 20;
 

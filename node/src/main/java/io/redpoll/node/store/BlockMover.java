@@ -8,6 +8,9 @@ import io.redpoll.platform.bytes.Memory;
 ///
 /// Used by one thread, whose two memory caches must be empty at first. It must hold the lock of the block's slot.
 final class BlockMover {
+    /// How many blocks to check in one step.
+    static final int STEP = 256;
+
     private final SlabCache cache;
 
     /// The cache to which old blocks are freed. It is separate from `cache`, which would otherwise reuse the blocks

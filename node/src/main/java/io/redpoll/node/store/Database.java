@@ -7,8 +7,6 @@ import java.util.stream.LongStream;
 /// One numbered database: the tables and counters of its slots. A slot's lock guards its entries; counters may be read
 /// without it, as estimates.
 final class Database {
-    /// No key of the slot expires.
-    static final long NEVER = Long.MAX_VALUE;
 
     /// The average table size for each record in a slot with several segments. A segment is split in two when it is
     /// seven eighths full, so on average two thirds of its 8-byte entries are in use.
@@ -46,7 +44,7 @@ final class Database {
         counts = new SlotCounts(isInHeap);
         volatiles = new SlotCounts(isInHeap);
         timedHashes = new SlotCounts(isInHeap);
-        earliest = new SlotLongs(isInHeap, NEVER);
+        earliest = new SlotLongs(isInHeap, ExpiryTime.NEVER);
     }
 
     long size() {

@@ -96,7 +96,7 @@ final class DefragWalk {
                 if (root == 0) {
                     return;
                 }
-                position = segments.move(mover, root, position, ValueMover.STEP, this::moveKey);
+                position = segments.move(mover, root, position, BlockMover.STEP, this::moveKey);
                 database.words.set(slot, segments.root());
             } finally {
                 keyspace.locks().unlock(slot);

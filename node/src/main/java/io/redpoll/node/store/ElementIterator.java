@@ -51,7 +51,7 @@ public final class ElementIterator {
     /// @param kind the type and encoding, see [Encoding]
     /// @param value the address of the value in its key's record
     ElementIterator open(int kind, long value) {
-        return open(kind, value, Access.BEFORE_ALL);
+        return open(kind, value, ExpiryTime.BEFORE_ALL);
     }
 
     /// Begins before the first element of a value.
@@ -290,7 +290,7 @@ public final class ElementIterator {
 
     /// When a hash's field expires, in milliseconds since 1970; [Strings#NO_EXPIRY] if it does not.
     public long expiresAt() {
-        return encoding == Encoding.TIMED_TABLE && MemberRecord.hasWord(at) ? MemberRecord.word(at) : Strings.NO_EXPIRY;
+        return encoding == Encoding.TIMED_TABLE && MemberRecord.hasWord(at) ? MemberRecord.word(at) : ExpiryTime.NONE;
     }
 
     /// The score of a sorted set's member.

@@ -103,7 +103,7 @@ final class Expiry {
     private void sweepLocked(Database database, int slot) {
         fieldsLeft = FIELDS_MAX;
         stepsLeft = Snapshot.BRIEF_STEPS_MAX;
-        long earliest = Database.NEVER;
+        long earliest = ExpiryTime.NEVER;
         long position = 0;
         do {
             long word = table.segmentAt(slot, position);
@@ -127,7 +127,7 @@ final class Expiry {
     private void removeDue(int slot, long word, long position) {
         int count = 0;
         int hashes = 0;
-        long earliest = Database.NEVER;
+        long earliest = ExpiryTime.NEVER;
         long first = Segment.bucketAddress(word, 0);
         long end = first + Segment.bucketBytes(Segment.buckets(word));
         for (long at = first; at < end; at += 8) {

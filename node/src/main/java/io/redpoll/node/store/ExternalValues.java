@@ -8,39 +8,14 @@ import io.redpoll.node.memory.SlabCache;
 /// A `kind` is [a type and an encoding][Encoding#kind(int, int)].
 final class ExternalValues {
     /// Values with more blocks than this are freed in the background, and moved in steps.
-    private static final int HERE_MAX = 512;
+    private static final int BLOCKS_AT_ONCE_MAX = 512;
 
     /// The smallest block, and the pointer to it.
     private static final int BLOCK_BYTES_MIN = 16;
 
-    private final SlabCache cache;
-    private final Reclaimer reclaimer;
+    private ExternalValues() {}
 
-    ExternalValues(SlabCache cache, Reclaimer reclaimer) {
-        this.cache = cache;
-        this.reclaimer = reclaimer;
-    }
-
-    /// Frees the data that a record's value refers to; the value is invalid afterwards. The record itself stays. Large
-    /// values are freed in the background.
-    void free(long record) {
-        int kind = KeyRecord.kind(record);
-        if (!isExternal(kind)) {
-            return;
-        }
-        long value = KeyRecord.valueAddress(record);
-        if (isLarge(kind, value)) {
-            reclaimer.reclaim(cache, kind, value, KeyRecord.valueLength(record));
-        } else {
-            free(cache, kind, value);
-        }
-    }
-
-    /// Like [#free(long)], but always at once.
-    void freeHere(long record) {
-        free(cache, KeyRecord.kind(record), KeyRecord.valueAddress(record));
-    }
-
+    /// See [ValueType#free(SlabCache, int, long)].
     static void free(SlabCache cache, int kind, long value) {
         if (isExternal(kind)) {
             type(kind).free(cache, Encoding.of(kind), value);
@@ -71,7 +46,7 @@ final class ExternalValues {
 
     /// Whether a value is too large to be freed or moved in one step.
     static boolean isLarge(int kind, long value) {
-        return blocks(kind, value) > HERE_MAX;
+        return blocks(kind, value) > BLOCKS_AT_ONCE_MAX;
     }
 
     /// Whether the exact [#bytes(int, long, long)] exceed a limit.
@@ -83,7 +58,7 @@ final class ExternalValues {
         return isExternal(kind) ? type(kind).blocks(Encoding.of(kind), value) : 0;
     }
 
-    private static boolean isExternal(int kind) {
+    static boolean isExternal(int kind) {
         return Encoding.isExternal(Encoding.of(kind));
     }
 

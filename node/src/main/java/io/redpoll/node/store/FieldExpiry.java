@@ -45,7 +45,7 @@ final class FieldExpiry implements FieldNames {
         members.open(home);
         work = 0;
         long reportedBytes = 0;
-        long earliest = Database.NEVER;
+        long earliest = ExpiryTime.NEVER;
         long position = 0;
         do {
             while (work < max && Segment.earliest(segmentAt(home, position)) <= access.nowMs()) {
@@ -83,7 +83,7 @@ final class FieldExpiry implements FieldNames {
     private long collect(long segment) {
         count = 0;
         nameBytes = 0;
-        long earliest = Database.NEVER;
+        long earliest = ExpiryTime.NEVER;
         long cell = Segment.bucketAddress(segment, 0);
         long end = cell + Segment.bucketBytes(Segment.buckets(segment));
         for (; cell < end; cell += 8) {

@@ -24,7 +24,7 @@ final class FieldTimes {
     /// Initializes the expiry data of a table in which no field expires yet.
     static void create(long home) {
         setCount(home, 0);
-        setEarliest(home, Database.NEVER);
+        setEarliest(home, ExpiryTime.NEVER);
     }
 
     /// Number of fields that expire.
@@ -54,7 +54,7 @@ final class FieldTimes {
     static int due(long home, long nowMs) {
         long root = MemberTable.root(home);
         int due = 0;
-        long earliest = Database.NEVER;
+        long earliest = ExpiryTime.NEVER;
         long position = 0;
         do {
             long segment = SegmentedHashTable.at(root, position);
@@ -106,7 +106,7 @@ final class FieldTimes {
 
     private static int dueIn(long segment, long nowMs) {
         int due = 0;
-        long earliest = Database.NEVER;
+        long earliest = ExpiryTime.NEVER;
         long cell = Segment.bucketAddress(segment, 0);
         long end = cell + Segment.bucketBytes(Segment.buckets(segment));
         for (; cell < end; cell += 8) {

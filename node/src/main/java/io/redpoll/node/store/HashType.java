@@ -2,13 +2,10 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.memory.SlabCache;
+import io.redpoll.platform.bytes.Slice;
 
 /// Hashes: a [Listpack], or a [MemberTable] that may have [FieldTimes].
 final class HashType implements ValueType {
-    @Override
-    public int code() {
-        return Type.HASH;
-    }
 
     @Override
     public String name() {
@@ -16,27 +13,28 @@ final class HashType implements ValueType {
     }
 
     @Override
-    public String encodingName(long record, EncodingConfig limits) {
-        return switch (KeyRecord.encoding(record)) {
+    public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
+        return switch (encoding) {
             case Encoding.TABLE -> "hashtable";
-            case Encoding.TIMED_TABLE -> fitsListpack(record, limits) ? "listpackex" : "hashtable";
+            case Encoding.TIMED_TABLE -> fitsListpack(value, limits) ? "listpackex" : "hashtable";
             default -> "listpack";
         };
     }
 
     /// Whether Redis would store this hash with expiring fields in a listpack.
-    private static boolean fitsListpack(long record, EncodingConfig limits) {
-        var fields = new ElementIterator().open(KeyRecord.kind(record), KeyRecord.valueAddress(record));
-        if (fields.count() > limits.hashEntriesMax()) {
+    private static boolean fitsListpack(long home, EncodingConfig limits) {
+        if (MemberTable.count(home) > limits.hashEntriesMax()) {
             return false;
         }
-        while (fields.next()) {
-            if (fields.name().length() > limits.hashValueBytesMax()
-                    || fields.value().length() > limits.hashValueBytesMax()) {
-                return false;
-            }
-        }
-        return true;
+        var view = new Slice();
+        int[] longest = {0};
+        SegmentedHashTable.forEach(MemberTable.root(home), field -> {
+            int length = Math.max(
+                    MemberRecord.nameLength(field),
+                    MemberRecord.value(field, view).length());
+            longest[0] = Math.max(longest[0], length);
+        });
+        return longest[0] <= limits.hashValueBytesMax();
     }
 
     @Override

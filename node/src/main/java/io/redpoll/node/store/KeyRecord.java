@@ -66,9 +66,9 @@ final class KeyRecord {
         return (header(record) & EXPIRES) != 0;
     }
 
-    /// [Strings#NO_EXPIRY] if the key does not expire.
+    /// [ExpiryTime#NONE] if the key does not expire.
     static long expiresAt(long record) {
-        return expires(record) ? Memory.getLong(record + HEADER_BYTES) : Strings.NO_EXPIRY;
+        return expires(record) ? Memory.getLong(record + HEADER_BYTES) : ExpiryTime.NONE;
     }
 
     /// Changes the expiry time. The key must have one already.

@@ -20,9 +20,9 @@ final class KeyTable {
 
     private final Access access;
     private final Keyspace keyspace;
+    private final Reclaimer reclaimer;
     private final SlabCache cache;
     private final SegmentedHashTable segments;
-    private final ExternalValues values;
     private final Slice hashedKey = new Slice();
 
     private Database database;
@@ -42,7 +42,7 @@ final class KeyTable {
         this.cache = cache;
         this.segments = new SegmentedHashTable(
                 cache, record -> KeyRecord.key(record, hashedKey).hash());
-        this.values = new ExternalValues(cache, keyspace.reclaimer());
+        this.reclaimer = keyspace.reclaimer();
         this.database = database;
     }
 
@@ -170,7 +170,7 @@ final class KeyTable {
     long create(Slice key, int kind, long newLength, long expiresAtMs) {
         int valueLength = KeyRecord.checkedLength(newLength);
         int keyLength = key.length();
-        boolean expires = expiresAtMs != Strings.NO_EXPIRY;
+        boolean expires = expiresAtMs != ExpiryTime.NONE;
         long options = KeyRecord.options(keyLength, valueLength, expires, false);
         long record = cache.allocate(KeyRecord.bytes(options, keyLength, valueLength));
         KeyRecord.write(record, kind, options, keyLength, valueLength, expiresAtMs, 0, access.clock());
@@ -195,10 +195,10 @@ final class KeyTable {
     long replace(long record, Slice key, int kind, long newLength, long expiresAtMs) {
         int valueLength = KeyRecord.checkedLength(newLength);
         prepare();
-        values.free(record);
+        reclaimer.freeValue(cache, record);
         int clock = KeyRecord.clock(record);
         int keyLength = key.length();
-        boolean expires = expiresAtMs != Strings.NO_EXPIRY;
+        boolean expires = expiresAtMs != ExpiryTime.NONE;
         countExpiry(KeyRecord.expires(record), expires);
         countTimed(KeyRecord.encoding(record), Encoding.of(kind));
         long before = KeyRecord.options(record);
@@ -301,7 +301,7 @@ final class KeyTable {
 
     /// Changes or removes the expiry time of the found record.
     void expire(long record, long expiresAtMs) {
-        boolean expires = expiresAtMs != Strings.NO_EXPIRY;
+        boolean expires = expiresAtMs != ExpiryTime.NONE;
         if (KeyRecord.expires(record) != expires) {
             access.copying(record);
         }
@@ -329,7 +329,7 @@ final class KeyTable {
     /// Removes the found record and its value.
     void remove() {
         prepare();
-        values.free(Segment.record(Memory.getLong(cell)));
+        reclaimer.freeValue(cache, Segment.record(Memory.getLong(cell)));
         removeMoved();
     }
 
@@ -347,20 +347,11 @@ final class KeyTable {
         if (database.counts.get(slot) == 0) {
             SegmentedHashTable.free(cache, database.words.get(slot));
             database.words.set(slot, 0);
-            database.earliest.set(slot, Database.NEVER);
+            database.earliest.set(slot, ExpiryTime.NEVER);
         } else {
             segment = segments.shrink(database.words.get(slot), segment);
             database.words.set(slot, segments.root());
         }
-    }
-
-    /// Frees everything that a slot's word refers to.
-    static void free(ExternalValues values, SlabCache cache, long word) {
-        SegmentedHashTable.forEach(word, record -> {
-            values.freeHere(record);
-            cache.free(record, KeyRecord.bytes(record));
-        });
-        SegmentedHashTable.free(cache, word);
     }
 
     /// Replaces the block of the found entry by another one, and frees the old block.

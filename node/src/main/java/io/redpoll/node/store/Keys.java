@@ -289,7 +289,12 @@ public final class Keys {
     /// use.
     public @Nullable String encoding(Slice key) {
         long record = peek(key);
-        return record == 0 ? null : Type.of(KeyRecord.type(record)).encodingName(record, access.encodings());
+        if (record == 0) {
+            return null;
+        }
+        var type = Type.of(KeyRecord.type(record));
+        long value = KeyRecord.valueAddress(record);
+        return type.encodingName(KeyRecord.encoding(record), value, KeyRecord.valueLength(record), access.encodings());
     }
 
     /// Sets the idle time of a key, in seconds. Does nothing if there is no key, or with an LFU policy.

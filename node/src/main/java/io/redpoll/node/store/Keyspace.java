@@ -298,7 +298,7 @@ public final class Keyspace {
     public long nextExpiryMs(Runnable wake) {
         expiryAlarm.onRing(wake);
         expiryAlarm.arm();
-        long earliest = Database.NEVER;
+        long earliest = ExpiryTime.NEVER;
         for (int number = 0; number < databases(); number++) {
             var content = databaseIfPresent(number);
             if (content != null) {

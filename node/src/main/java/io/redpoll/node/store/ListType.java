@@ -5,10 +5,6 @@ import io.redpoll.node.memory.SlabCache;
 
 /// Lists: a [Listpack], or a [ChunkChain].
 final class ListType implements ValueType {
-    @Override
-    public int code() {
-        return Type.LIST;
-    }
 
     @Override
     public String name() {
@@ -16,8 +12,8 @@ final class ListType implements ValueType {
     }
 
     @Override
-    public String encodingName(long record, EncodingConfig limits) {
-        return KeyRecord.encoding(record) == Encoding.QUICKLIST ? "quicklist" : "listpack";
+    public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
+        return encoding == Encoding.QUICKLIST ? "quicklist" : "listpack";
     }
 
     @Override

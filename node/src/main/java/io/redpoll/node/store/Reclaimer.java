@@ -89,27 +89,48 @@ final class Reclaimer {
         long bytesOfSlot = bytes / words.length;
         pendingBytes.addAndGet(bytesOfSlot * words.length);
         submit(keys, TASK_BYTES + (long) Long.BYTES * words.length, cache -> {
-            var values = new ExternalValues(cache, this);
             for (long word : words) {
-                KeyTable.free(values, cache, word);
+                freeSlot(cache, word);
                 pendingBytes.addAndGet(-bytesOfSlot);
             }
         });
     }
 
-    /// Frees a value.
+    /// Frees everything that a slot's word refers to.
+    private static void freeSlot(SlabCache cache, long word) {
+        SegmentedHashTable.forEach(word, record -> {
+            ExternalValues.free(cache, KeyRecord.kind(record), KeyRecord.valueAddress(record));
+            cache.free(record, KeyRecord.bytes(record));
+        });
+        SegmentedHashTable.free(cache, word);
+    }
+
+    /// Frees the data that a record's value refers to; the value is invalid afterwards. The record itself stays. Only
+    /// large values are freed in the background.
+    void freeValue(SlabCache callerCache, long record) {
+        int kind = KeyRecord.kind(record);
+        if (!ExternalValues.isExternal(kind)) {
+            return;
+        }
+        long value = KeyRecord.valueAddress(record);
+        if (ExternalValues.isLarge(kind, value)) {
+            reclaim(callerCache, kind, value, KeyRecord.valueLength(record));
+        } else {
+            ExternalValues.free(callerCache, kind, value);
+        }
+    }
+
+    /// Frees a value in the background.
     ///
-    /// @param theirs the caller's memory cache
-    /// @param value address of a value that nothing else refers to any more; its bytes are read before this
-    /// returns
-    void reclaim(SlabCache theirs, int kind, long value, int valueLength) {
-        long copy = theirs.allocate(valueLength);
+    /// @param value address of a value that nothing else refers to any more; its bytes are read before this returns
+    private void reclaim(SlabCache callerCache, int kind, long value, int valueLength) {
+        long copy = callerCache.allocate(valueLength);
         Memory.copy(value, copy, valueLength);
         long bytes = ExternalValues.bytes(kind, copy, SAMPLES);
         pendingBytes.addAndGet(bytes);
-        submit(1, TASK_BYTES, ours -> {
-            ExternalValues.free(ours, kind, copy);
-            ours.free(copy, valueLength);
+        submit(1, TASK_BYTES, workerCache -> {
+            ExternalValues.free(workerCache, kind, copy);
+            workerCache.free(copy, valueLength);
             pendingBytes.addAndGet(-bytes);
         });
     }
@@ -130,11 +151,11 @@ final class Reclaimer {
         pending.addAndGet(values);
         thread.execute(() -> {
             try {
-                var ours = cache();
-                work.accept(ours);
+                var workerCache = cache();
+                work.accept(workerCache);
                 done.addAndGet(values);
                 if (thread.getQueue().isEmpty()) {
-                    ours.releaseCachedBlocks();
+                    workerCache.releaseCachedBlocks();
                 }
             } finally {
                 pending.addAndGet(-values);

@@ -145,7 +145,7 @@ final class ScoredTable {
         setRoot(tree.removeRange(root(), rank, removed));
     }
 
-    long scan(long from, int count, SortedSets.MemberVisitor visitor) {
+    long scan(long from, int count, ScoredMemberVisitor visitor) {
         return table.scan(from, count, record -> {
             visitor.visit(MemberRecord.name(record, name), MemberTree.score(record));
             return true;

@@ -58,7 +58,7 @@ final class Segment {
         long bytes = bytes(buckets);
         long address = cache.allocate(bytes);
         Memory.fill(address, bytes, (byte) 0);
-        Memory.putLong(address + EARLIEST, Database.NEVER);
+        Memory.putLong(address + EARLIEST, ExpiryTime.NEVER);
         Memory.putLong(address + VERSION, version);
         Memory.putLong(address + PREFIX, prefix);
         return ((long) buckets << BUCKETS_SHIFT) | ((long) depth << DEPTH_SHIFT) | address;

@@ -5,10 +5,6 @@ import io.redpoll.node.memory.SlabCache;
 
 /// Sets: an [Intset], a [Listpack], or a [MemberTable].
 final class SetType implements ValueType {
-    @Override
-    public int code() {
-        return Type.SET;
-    }
 
     @Override
     public String name() {
@@ -16,8 +12,8 @@ final class SetType implements ValueType {
     }
 
     @Override
-    public String encodingName(long record, EncodingConfig limits) {
-        return switch (KeyRecord.encoding(record)) {
+    public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
+        return switch (encoding) {
             case Encoding.INTSET -> "intset";
             case Encoding.TABLE -> "hashtable";
             default -> "listpack";

@@ -5,10 +5,6 @@ import io.redpoll.node.memory.SlabCache;
 
 /// Sorted sets: a [Listpack], or a [ScoredTable].
 final class SortedSetType implements ValueType {
-    @Override
-    public int code() {
-        return Type.SORTED_SET;
-    }
 
     @Override
     public String name() {
@@ -16,8 +12,8 @@ final class SortedSetType implements ValueType {
     }
 
     @Override
-    public String encodingName(long record, EncodingConfig limits) {
-        return KeyRecord.encoding(record) == Encoding.SKIPLIST ? "skiplist" : "listpack";
+    public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
+        return encoding == Encoding.SKIPLIST ? "skiplist" : "listpack";
     }
 
     @Override

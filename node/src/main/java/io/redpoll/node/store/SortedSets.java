@@ -19,12 +19,6 @@ public final class SortedSets {
     static final int PACKED = Encoding.kind(Type.SORTED_SET, Encoding.LISTPACK);
     static final int SKIPLIST = Encoding.kind(Type.SORTED_SET, Encoding.SKIPLIST);
 
-    /// Receives members, one after another; the slice is valid during the call only.
-    @FunctionalInterface
-    public interface MemberVisitor {
-        void visit(Slice member, double score);
-    }
-
     private final Access access;
     private final KeyTable table;
     private final SlabCache cache;
@@ -198,7 +192,7 @@ public final class SortedSets {
 
     /// Passes about `count` members to the visitor, possibly a few more, starting at a cursor. Returns the next cursor;
     /// 0 means both the start and the end. A packed set is visited completely.
-    public long scan(long from, int count, MemberVisitor visitor) {
+    public long scan(long from, int count, ScoredMemberVisitor visitor) {
         if (record == 0) {
             return 0;
         }

@@ -41,9 +41,9 @@ final class StreamMover {
         rank = 0;
     }
 
-    /// Moves about [ValueMover#STEP] blocks, and returns whether there may be more.
+    /// Moves about [BlockMover#STEP] blocks, and returns whether there may be more.
     boolean step(long root) {
-        long end = mover.seen() + ValueMover.STEP;
+        long end = mover.seen() + BlockMover.STEP;
         while (group < AddressList.count(StreamRoot.groups(root))) {
             if (mover.seen() >= end) {
                 return true;

@@ -8,17 +8,12 @@ final class StreamType implements ValueType {
     private static final int ENTRIES_PER_CHUNK = 100;
 
     @Override
-    public int code() {
-        return Type.STREAM;
-    }
-
-    @Override
     public String name() {
         return "stream";
     }
 
     @Override
-    public String encodingName(long record, EncodingConfig limits) {
+    public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
         return "stream";
     }
 

@@ -10,22 +10,16 @@ final class StringType implements ValueType {
     private static final int EMBEDDED_BYTES_MAX = 44;
 
     @Override
-    public int code() {
-        return Type.STRING;
-    }
-
-    @Override
     public String name() {
         return "string";
     }
 
     @Override
-    public String encodingName(long record, EncodingConfig limits) {
-        if (KeyRecord.encoding(record) == Encoding.EDITED) {
+    public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
+        if (encoding == Encoding.EDITED) {
             return "raw";
         }
-        int length = KeyRecord.valueLength(record);
-        if (Numbers.isLong(KeyRecord.valueAddress(record), length)) {
+        if (Numbers.isLong(value, length)) {
             return "int";
         }
         return length <= EMBEDDED_BYTES_MAX ? "embstr" : "raw";

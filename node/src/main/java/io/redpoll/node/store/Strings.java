@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// store.
 public final class Strings {
     /// The key does not expire.
-    public static final long NO_EXPIRY = -1;
+    public static final long NO_EXPIRY = ExpiryTime.NONE;
 
     /// The key keeps its present expiry time.
     public static final long KEEP_EXPIRY = -2;

@@ -1,9 +1,10 @@
 package io.redpoll.node.store;
 
 import io.redpoll.platform.bytes.Slice;
-import java.util.List;
 
 /// The types of values, with the numbers that records contain: Redis's object types (server.h, OBJ_STRING and so on).
+///
+/// A new data type is registered here, with its number and its [ValueType].
 public final class Type {
     public static final int NONE = -1;
     public static final int STRING = 0;
@@ -13,13 +14,16 @@ public final class Type {
     public static final int HASH = 4;
     public static final int STREAM = 6;
 
-    private static final List<ValueType> ALL = List.of(
-            new StringType(), new ListType(), new SetType(), new SortedSetType(), new HashType(), new StreamType());
-
+    /// A record has four bits for the number.
     private static final ValueType[] BY_CODE = new ValueType[16];
 
     static {
-        ALL.forEach(type -> BY_CODE[type.code()] = type);
+        BY_CODE[STRING] = new StringType();
+        BY_CODE[LIST] = new ListType();
+        BY_CODE[SET] = new SetType();
+        BY_CODE[SORTED_SET] = new SortedSetType();
+        BY_CODE[HASH] = new HashType();
+        BY_CODE[STREAM] = new StreamType();
     }
 
     private Type() {}
@@ -36,9 +40,9 @@ public final class Type {
 
     /// The type with this name, in any case; [#NONE] if there is none.
     public static int named(Slice name) {
-        for (var type : ALL) {
-            if (name.is(type.name())) {
-                return type.code();
+        for (int code = 0; code < BY_CODE.length; code++) {
+            if (BY_CODE[code] != null && name.is(BY_CODE[code].name())) {
+                return code;
             }
         }
         return NONE;

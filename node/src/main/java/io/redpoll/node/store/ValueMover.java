@@ -6,10 +6,8 @@ import java.util.function.LongConsumer;
 
 /// For defragmentation, moves the parts of a value that are stored outside its key's record: members and their tables,
 /// the trees of sorted sets, the chunks of lists, and streams. It works in steps, so that a large value does not block
-/// its slot for long. The methods take and return positions as [ValueType#move(ValueMover, int, long, long)] does.
+/// its slot for long. The methods take and return positions as [ValueType#move] does.
 final class ValueMover {
-    /// How many blocks to check in one step.
-    static final int STEP = 256;
 
     /// Each step in a list must iterate from its head, so it checks at least one chunk for this many that it skips.
     private static final int SKIPPED_PER_CHECKED = 8;
@@ -31,6 +29,11 @@ final class ValueMover {
         this.streams = new StreamMover(cache, mover);
     }
 
+    /// Moves single blocks, for a type whose layout this class does not know.
+    BlockMover blocks() {
+        return mover;
+    }
+
     long moveTable(long home, long position) {
         return table(home, position, moveMember);
     }
@@ -40,7 +43,7 @@ final class ValueMover {
         if (root == 0) {
             return 0;
         }
-        long next = segments.move(mover, root, position, STEP, cells);
+        long next = segments.move(mover, root, position, BlockMover.STEP, cells);
         Memory.putLong(home, segments.root());
         return next;
     }
@@ -56,7 +59,7 @@ final class ValueMover {
         long root = ScoredTable.root(home);
         long count = MemberTable.count(home);
         long rank = position >>> 1;
-        for (int leaves = 0; leaves < STEP && rank < count; leaves++) {
+        for (int leaves = 0; leaves < BlockMover.STEP && rank < count; leaves++) {
             root = tree.move(mover, root, rank);
             rank = tree.rankBehind();
         }
@@ -66,7 +69,7 @@ final class ValueMover {
 
     long moveChain(long home, int from) {
         chunks.open(home, 0, 0);
-        return chunks.move(mover, from, Math.max(STEP, from / SKIPPED_PER_CHECKED));
+        return chunks.move(mover, from, Math.max(BlockMover.STEP, from / SKIPPED_PER_CHECKED));
     }
 
     long moveStream(long root, long position) {

@@ -6,18 +6,18 @@ import io.redpoll.node.memory.SlabCache;
 /// What the store must know about a data type. There is one implementation for each, which [Type] lists. No method has
 /// a default, because a forgotten one would leak memory or free it twice.
 ///
-/// The methods with an `encoding` are about the blocks outside the key's record. They are called only for
+/// The methods after `encodingName` are about the blocks outside the key's record. They are called only for
 /// [external encodings][Encoding#isExternal(int)], and `value` is the address of the bytes in the record, or of a copy
 /// of them. Implementations have no state; the caller has locked the slot, or owns the value.
 interface ValueType {
-    /// The number in the records, from 0 to 15.
-    int code();
 
     /// The name for TYPE and SCAN, in lower case.
     String name();
 
-    /// Redis's name for the encoding of a record's value, for OBJECT ENCODING.
-    String encodingName(long record, EncodingConfig limits);
+    /// Redis's name for the encoding of a value, for OBJECT ENCODING. Called for every encoding.
+    ///
+    /// @param length the number of bytes at `value`
+    String encodingName(int encoding, long value, int length, EncodingConfig limits);
 
     /// About how many elements an iteration would visit.
     long extent(int encoding, long value);
@@ -36,7 +36,7 @@ interface ValueType {
     /// Completes a deep copy: after the bytes of a value were copied, duplicates everything that they point to.
     void copy(SlabCache cache, int encoding, long value);
 
-    /// Moves about [ValueMover#STEP] blocks, for defragmentation.
+    /// Moves about [BlockMover#STEP] blocks, for defragmentation.
     ///
     /// @param position returned by the previous step; 0 at first
     /// @return the position to continue with; 0 at the end

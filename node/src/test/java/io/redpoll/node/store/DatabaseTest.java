@@ -18,7 +18,7 @@ class DatabaseTest {
     void manyDatabasesTakeLittleHeap() {
         long bytes = Allocations.bytesOf(() -> {
             for (int number = 0; number < 1000; number++) {
-                assertEquals(Database.NEVER, new Database(number, alarm).earliest());
+                assertEquals(ExpiryTime.NEVER, new Database(number, alarm).earliest());
             }
         });
         assertTrue(bytes < 10 << 20, bytes + " bytes");
@@ -30,12 +30,12 @@ class DatabaseTest {
         var last = new Database(999, alarm);
         first.earliest.set(HashSlot.COUNT - 1, 5);
         last.take(first);
-        assertEquals(Database.NEVER, first.earliest());
+        assertEquals(ExpiryTime.NEVER, first.earliest());
         assertEquals(5, last.earliest());
         assertFalse(last.earliest.isUnused());
         last.detach();
         assertTrue(last.earliest.isUnused());
-        assertEquals(Database.NEVER, last.earliest());
+        assertEquals(ExpiryTime.NEVER, last.earliest());
     }
 
     @Test
