@@ -10,7 +10,7 @@ import java.util.Arrays;
 /// Every method needs the locks of the keys' slots and, if a key holds another type, throws [WrongTypeException]
 /// before it changes anything.
 public final class Bitmaps {
-    private final Access access;
+    private final RecordAccess access;
     private final KeyTable table;
     private final SlabCache cache;
     private final Strings strings;
@@ -21,10 +21,10 @@ public final class Bitmaps {
     private int[] lengths = new int[8];
     private int count;
 
-    Bitmaps(Access access, KeyTable table, SlabCache cache, Strings strings) {
+    Bitmaps(RecordAccess access, Strings strings) {
         this.access = access;
-        this.table = table;
-        this.cache = cache;
+        this.table = access.table();
+        this.cache = access.cache();
         this.strings = strings;
     }
 

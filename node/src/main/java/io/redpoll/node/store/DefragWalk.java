@@ -19,7 +19,7 @@ final class DefragWalk {
     /// The value of a longer key moves in one step, because the copies of such keys could fill the process.
     private static final int COPIED_KEY_BYTES_MAX = 4096;
 
-    private final Keyspace keyspace;
+    private final Databases databases;
     private final KeyTable table;
     private final SlabCache cache;
     private final BlockMover mover;
@@ -38,13 +38,13 @@ final class DefragWalk {
     /// @param freed a second memory cache of the thread, to which the old blocks are freed
     /// @param between called periodically while no lock is held
     DefragWalk(
-            Keyspace keyspace,
+            Databases databases,
             KeyTable table,
             SlabCache cache,
             SlabCache freed,
             Evacuation evacuation,
             Runnable between) {
-        this.keyspace = keyspace;
+        this.databases = databases;
         this.table = table;
         this.cache = cache;
         this.mover = new BlockMover(cache, freed, evacuation);
@@ -57,9 +57,9 @@ final class DefragWalk {
     ///
     /// @param stop checked between steps; true ends the iteration
     void run(BooleanSupplier stop) {
-        for (int number = 0; number < keyspace.databases(); number++) {
-            if (keyspace.databaseIfPresent(number) != null) {
-                table.choose(keyspace.database(number));
+        for (int number = 0; number < databases.count(); number++) {
+            if (databases.getIfPresent(number) != null) {
+                table.choose(databases.get(number));
                 for (int slot = 0; slot < HashSlot.COUNT && !stop.getAsBoolean(); slot++) {
                     slot(slot, stop);
                 }
@@ -90,7 +90,7 @@ final class DefragWalk {
             if (database.words.get(slot) == 0) {
                 return;
             }
-            keyspace.locks().lock(slot);
+            databases.locks().lock(slot);
             try {
                 long root = database.words.get(slot);
                 if (root == 0) {
@@ -99,7 +99,7 @@ final class DefragWalk {
                 position = segments.move(mover, root, position, BlockMover.STEP, this::moveKey);
                 database.words.set(slot, segments.root());
             } finally {
-                keyspace.locks().unlock(slot);
+                databases.locks().unlock(slot);
             }
             between.run();
             while (!large.isEmpty()) {
@@ -127,7 +127,7 @@ final class DefragWalk {
         } else if (KeyRecord.keyLength(moved) <= COPIED_KEY_BYTES_MAX) {
             large.add(copyOfKey(moved));
         } else {
-            keyspace.holdForLong(KeyRecord.key(moved, new Slice()).slot(), () -> moveAtOnce(kind, value));
+            databases.holdForLong(KeyRecord.key(moved, new Slice()).slot(), () -> moveAtOnce(kind, value));
         }
     }
 
@@ -149,7 +149,7 @@ final class DefragWalk {
         long position = 0;
         int kind = 0;
         do {
-            keyspace.locks().lock(slot);
+            databases.locks().lock(slot);
             try {
                 long record = table.find(key);
                 // A position means nothing to a value of another kind, which the key may have by now.
@@ -159,7 +159,7 @@ final class DefragWalk {
                 kind = KeyRecord.kind(record);
                 position = ExternalValues.move(values, kind, KeyRecord.valueAddress(record), position);
             } finally {
-                keyspace.locks().unlock(slot);
+                databases.locks().unlock(slot);
             }
             between.run();
         } while (position != 0 && !stop.getAsBoolean());

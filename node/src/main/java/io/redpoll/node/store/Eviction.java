@@ -26,9 +26,10 @@ final class Eviction {
     /// Near the ceiling, a run ends after this many bytes of keys, so that the journal can apply back-pressure.
     private static final int KEY_BYTES_MAX = 1 << 20;
 
-    private final Keyspace keyspace;
+    private final Databases databases;
+    private final EvictionLimit limit;
     private final KeyspaceConfig config;
-    private final Access access;
+    private final RecordAccess access;
     private final KeyTable table;
     private final SplittableRandom random = new SplittableRandom();
     private long keyBytes;
@@ -42,11 +43,12 @@ final class Eviction {
     /// A slot whose keys the last run could not evict because a slow command has locked it; -1 if it met none.
     private int busySlot = -1;
 
-    Eviction(Keyspace keyspace, KeyspaceConfig config, Access access, KeyTable table) {
-        this.keyspace = keyspace;
+    Eviction(Databases databases, EvictionLimit limit, KeyspaceConfig config, RecordAccess access) {
+        this.databases = databases;
+        this.limit = limit;
         this.config = config;
         this.access = access;
-        this.table = table;
+        this.table = access.table();
     }
 
     /// Evicts keys until memory is below the limit, or until the time limit for one command is reached.
@@ -83,7 +85,7 @@ final class Eviction {
         wasLockedBriefly = false;
         busySlot = -1;
         access.begin(chooseDatabase(policy), access.nowMs());
-        while (vain < VAIN_MAX && keyspace.isOverLimitExactly() && !access.isListenerBehind()) {
+        while (vain < VAIN_MAX && limit.isExceededExactly() && !access.isListenerBehind()) {
             int slot = chooseSlot(policy.onlyVolatile() ? table.database().volatiles : table.database().counts);
             if (slot >= 0 && evictOne(slot, policy)) {
                 vain = 0;
@@ -104,7 +106,7 @@ final class Eviction {
             }
         }
         access.begin(before, access.nowMs());
-        return vain < VAIN_MAX || wasLockedBriefly || !keyspace.isOverLimitExactly();
+        return vain < VAIN_MAX || wasLockedBriefly || !limit.isExceededExactly();
     }
 
     /// Chooses a database at random, in proportion to the number of keys that can be evicted. If only one is in use, it
@@ -112,8 +114,8 @@ final class Eviction {
     private int chooseDatabase(EvictionPolicy policy) {
         int present = 0;
         int chosen = access.database();
-        for (int number = 0; number < keyspace.databases(); number++) {
-            if (keyspace.databaseIfPresent(number) != null) {
+        for (int number = 0; number < databases.count(); number++) {
+            if (databases.getIfPresent(number) != null) {
                 present++;
                 chosen = number;
             }
@@ -124,8 +126,8 @@ final class Eviction {
     private int chooseOfSeveral(EvictionPolicy policy) {
         long seen = 0;
         int chosen = access.database();
-        for (int number = 0; number < keyspace.databases(); number++) {
-            long size = policy.onlyVolatile() ? keyspace.volatileKeys(number) : keyspace.size(number);
+        for (int number = 0; number < databases.count(); number++) {
+            long size = evictableKeys(number, policy);
             seen += size;
             if (size > 0 && random.nextLong(seen) < size) {
                 chosen = number;
@@ -134,16 +136,24 @@ final class Eviction {
         return chosen;
     }
 
+    private long evictableKeys(int number, EvictionPolicy policy) {
+        var database = databases.getIfPresent(number);
+        if (database == null) {
+            return 0;
+        }
+        return policy.onlyVolatile() ? database.volatileKeys() : database.size();
+    }
+
     private boolean evictOne(int slot, EvictionPolicy policy) {
-        if (!keyspace.locks().tryLock(slot)) {
-            wasLockedBriefly |= !keyspace.locks().isHeldForLong(slot);
+        if (!databases.locks().tryLock(slot)) {
+            wasLockedBriefly |= !databases.locks().isHeldForLong(slot);
             return false;
         }
         try {
             // The search for a slot may have taken long, so the limit is checked again, and last.
-            return !keyspace.isRetained(slot) && keyspace.isOverLimitExactly() && evictFrom(slot, policy);
+            return !databases.isRetained(slot) && limit.isExceededExactly() && evictFrom(slot, policy);
         } finally {
-            keyspace.locks().unlock(slot);
+            databases.locks().unlock(slot);
         }
     }
 
@@ -180,10 +190,10 @@ final class Eviction {
     /// The keys of a slot, or 0 if none can be evicted soon. Choosing such a slot would only repeat the search.
     private int evictable(SlotCounts counts, int slot) {
         int count = counts.get(slot);
-        if (count == 0 || keyspace.isRetained(slot)) {
+        if (count == 0 || databases.isRetained(slot)) {
             return 0;
         }
-        if (keyspace.locks().isHeldForLong(slot)) {
+        if (databases.locks().isHeldForLong(slot)) {
             busySlot = slot;
             return 0;
         }
@@ -210,7 +220,7 @@ final class Eviction {
             long record = Segment.record(entry);
             hasExpiry |= record != 0 && KeyRecord.expires(record);
             if (record != 0
-                    && Access.hasRoomToRemove(record)
+                    && RecordAccess.hasRoomToRemove(record)
                     && (!policy.onlyVolatile() || KeyRecord.expires(record))) {
                 samples--;
                 long score = score(policy, record);

@@ -24,6 +24,7 @@ public final class EvictionLimit {
 
     private final KeyspaceConfig config;
     private final Slab slab;
+    private final MemoryUsage usage;
 
     /// The most data that fits below the [MemoryCeiling], and the room from which that was computed.
     private volatile long fittingBytes = FITTING_BYTES_MAX;
@@ -37,9 +38,10 @@ public final class EvictionLimit {
     /// The free space in spans that counts as data.
     private volatile long countedBytes;
 
-    EvictionLimit(KeyspaceConfig config, Slab slab) {
+    EvictionLimit(KeyspaceConfig config, Slab slab, MemoryUsage usage) {
         this.config = config;
         this.slab = slab;
+        this.usage = usage;
     }
 
     /// The limit, or [#NONE].
@@ -48,6 +50,12 @@ public final class EvictionLimit {
         return configured == 0
                 ? fittingBytes
                 : Math.min(fittingBytes, configured - Math.min(countedBytes, configured / 8));
+    }
+
+    /// Whether the data is above the limit, by the exact count of all threads.
+    boolean isExceededExactly() {
+        long limit = bytes();
+        return limit != NONE && usage.isAbove(limit, slab.usedExactly());
     }
 
     /// How much data this node can receive at once: so that a cache keeps most of its keys, or else so that a tenth

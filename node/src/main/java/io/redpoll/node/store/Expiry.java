@@ -31,15 +31,15 @@ final class Expiry {
     /// The most fields that one call removes from a slot.
     private static final int FIELDS_MAX = 1000;
 
-    /// The work of removing a key, in steps of 100 ns. One call spends [Snapshot#BRIEF_STEPS_MAX] on a slot,
+    /// The work of removing a key, in steps of 100 ns. One call spends [ValueWork#BRIEF_STEPS_MAX] on a slot,
     /// because event loops wait for its lock.
     private static final int STEPS_OF_A_KEY = 10;
 
     /// So one call removes at most 4 MB of names from a slot, and the journal can apply back-pressure.
     private static final int NAME_BYTES_IN_A_STEP = 40;
 
-    private final Keyspace keyspace;
-    private final Access access;
+    private final Databases databases;
+    private final RecordAccess access;
     private final KeyTable table;
     private final FieldExpiry fields;
     private final long[] due = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
@@ -51,11 +51,11 @@ final class Expiry {
     private long stepsLeft;
     private boolean behind;
 
-    Expiry(Keyspace keyspace, Access access, KeyTable table) {
-        this.keyspace = keyspace;
+    Expiry(Databases databases, RecordAccess access, FieldExpiry fields) {
+        this.databases = databases;
         this.access = access;
-        this.table = table;
-        this.fields = access.fieldExpiry();
+        this.table = access.table();
+        this.fields = fields;
     }
 
     /// Whether the last call left keys or fields that were due.
@@ -70,8 +70,8 @@ final class Expiry {
         this.nowMs = nowMs;
         removed = 0;
         behind = false;
-        for (int number = 0; number < keyspace.databases(); number++) {
-            var database = keyspace.databaseIfPresent(number);
+        for (int number = 0; number < databases.count(); number++) {
+            var database = databases.getIfPresent(number);
             if (database != null && !database.earliest.isUnused()) {
                 access.begin(number, nowMs);
                 for (int slot = 0; slot < HashSlot.COUNT; slot++) {
@@ -85,24 +85,24 @@ final class Expiry {
     }
 
     private void sweep(Database database, int slot, BooleanSupplier mayRemove) {
-        while (!keyspace.locks().tryLock(slot, LOCK_WAIT_NS)) {
-            if (keyspace.locks().isHeldForLong(slot)) {
+        while (!databases.locks().tryLock(slot, LOCK_WAIT_NS)) {
+            if (databases.locks().isHeldForLong(slot)) {
                 return; // the keys of other slots must not wait for a slow command
             }
         }
         try {
-            if (mayRemove.getAsBoolean() && !keyspace.isRetained(slot)) {
+            if (mayRemove.getAsBoolean() && !databases.isRetained(slot)) {
                 sweepLocked(database, slot);
                 access.slotSwept();
             }
         } finally {
-            keyspace.locks().unlock(slot);
+            databases.locks().unlock(slot);
         }
     }
 
     private void sweepLocked(Database database, int slot) {
         fieldsLeft = FIELDS_MAX;
-        stepsLeft = Snapshot.BRIEF_STEPS_MAX;
+        stepsLeft = ValueWork.BRIEF_STEPS_MAX;
         long earliest = ExpiryTime.NEVER;
         long position = 0;
         do {
@@ -136,7 +136,7 @@ final class Expiry {
             if (record == 0) {
                 continue;
             }
-            if (KeyRecord.isExpired(record, nowMs) && !Access.hasRoomToRemove(record)) {
+            if (KeyRecord.isExpired(record, nowMs) && !RecordAccess.hasRoomToRemove(record)) {
                 earliest = Math.min(earliest, nowMs + NO_ROOM_RETRY_MS);
                 continue;
             }

@@ -1,6 +1,5 @@
 package io.redpoll.node.store;
 
-import io.redpoll.node.memory.SlabCache;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 
@@ -9,13 +8,15 @@ import io.redpoll.platform.bytes.Slice;
 final class FieldExpiry implements FieldNames {
     static final long ALL = Long.MAX_VALUE;
 
+    private static final int UNTIMED = Encoding.kind(Type.HASH, Encoding.TABLE);
+
     /// Names are reported in groups of at most this size, unless a single name is longer.
     private static final long NAMES_BYTES_MAX = 64 * 1024;
 
     /// Each group is journalled with the key. This many bytes of that text count as much work as one field.
     private static final int BYTES_PER_FIELD = 1024;
 
-    private final Access access;
+    private final RecordAccess access;
     private final KeyTable table;
     private final MemberTable members;
     private final long[] due = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
@@ -24,10 +25,10 @@ final class FieldExpiry implements FieldNames {
     private long nameBytes;
     private long work;
 
-    FieldExpiry(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments) {
+    FieldExpiry(RecordAccess access, SegmentedHashTable segments) {
         this.access = access;
-        this.table = table;
-        this.members = new MemberTable(cache, segments);
+        this.table = access.table();
+        this.members = new MemberTable(access.cache(), segments);
     }
 
     /// How many fields the last call removed. Long names count as several fields.
@@ -53,7 +54,7 @@ final class FieldExpiry implements FieldNames {
                 if (count > 0) {
                     long bytes = key.length() + nameBytes;
                     access.building(2 * bytes, reportedBytes);
-                    if (max != ALL && !Access.hasRoomToReport(bytes)) {
+                    if (max != ALL && !RecordAccess.hasRoomToReport(bytes)) {
                         break;
                     }
                     access.removing(key, this, count == members.count());
@@ -72,7 +73,7 @@ final class FieldExpiry implements FieldNames {
         } while (position != 0);
         FieldTimes.setEarliest(home, earliest);
         members.compactIfSparse();
-        return FieldTimes.count(home) > 0 ? record : table.convert(record, Hashes.TABLE, MemberTable.HOME_BYTES);
+        return FieldTimes.count(home) > 0 ? record : table.convert(record, UNTIMED, MemberTable.HOME_BYTES);
     }
 
     private static long segmentAt(long home, long position) {

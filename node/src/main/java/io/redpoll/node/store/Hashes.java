@@ -18,7 +18,7 @@ public final class Hashes {
     public static final long EXPIRY_MAX_MS = (1L << 46) - 1;
 
     private static final int PACKED = Encoding.kind(Type.HASH, Encoding.LISTPACK);
-    static final int TABLE = Encoding.kind(Type.HASH, Encoding.TABLE);
+    private static final int TABLE = Encoding.kind(Type.HASH, Encoding.TABLE);
     private static final int TIMED = Encoding.kind(Type.HASH, Encoding.TIMED_TABLE);
     private static final int DRAWS_MAX = 128;
 
@@ -39,10 +39,11 @@ public final class Hashes {
     /// Checking a field takes a few tens of nanoseconds.
     private static final int SEEN_ON_LOOP_MAX = 50_000;
 
-    private final Access access;
+    private final RecordAccess access;
     private final KeyTable table;
     private final SlabCache cache;
     private final MemberTable members;
+    private final FieldExpiry fieldExpiry;
     private final SplittableRandom random = new SplittableRandom();
     private final ListpackText fieldText = new ListpackText();
     private final ListpackText valueText = new ListpackText();
@@ -64,11 +65,12 @@ public final class Hashes {
 
     private int changes;
 
-    Hashes(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments) {
+    Hashes(RecordAccess access, SegmentedHashTable segments, FieldExpiry fieldExpiry) {
         this.access = access;
-        this.table = table;
-        this.cache = cache;
+        this.table = access.table();
+        this.cache = access.cache();
         this.members = new MemberTable(cache, segments);
+        this.fieldExpiry = fieldExpiry;
     }
 
     /// Opens the hash at a key for reading.
@@ -110,7 +112,7 @@ public final class Hashes {
         if (FieldTimes.isMoreDue(home(), access.nowMs(), DUE_AT_ONCE_MAX)) {
             access.removingMany();
         }
-        long left = access.fieldExpiry().remove(key, record, FieldExpiry.ALL);
+        long left = fieldExpiry.remove(key, record, FieldExpiry.ALL);
         if (left == 0) {
             table.find(key);
         }
@@ -215,7 +217,7 @@ public final class Hashes {
 
     /// Called before an iteration over any value. The count of a hash leaves out its expired fields, but they are
     /// work, too.
-    static void expectHiddenFields(Access access, long record) {
+    static void expectHiddenFields(RecordAccess access, long record) {
         long home = KeyRecord.valueAddress(record);
         if (KeyRecord.encoding(record) == Encoding.TIMED_TABLE
                 && FieldTimes.earliest(home) <= access.nowMs()

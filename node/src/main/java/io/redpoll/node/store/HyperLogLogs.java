@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class HyperLogLogs {
     private static final int CODES_SKIPPED_IN_A_STEP = 150;
 
-    private final Access access;
+    private final RecordAccess access;
     private final KeyTable table;
     private final Strings strings;
     private final HyperLogLogSketch sketch = new HyperLogLogSketch();
@@ -25,9 +25,9 @@ public final class HyperLogLogs {
     private final Slice view = new Slice();
     private boolean isChanged;
 
-    HyperLogLogs(Access access, KeyTable table, Strings strings) {
+    HyperLogLogs(RecordAccess access, Strings strings) {
         this.access = access;
-        this.table = table;
+        this.table = access.table();
         this.strings = strings;
     }
 

@@ -18,8 +18,8 @@ final class KeyTable {
     /// each of its elements.
     private static final int COPIED_KEY_BYTES_MAX = 4 << 10;
 
-    private final Access access;
-    private final Keyspace keyspace;
+    private final RecordAccess access;
+    private final Databases databases;
     private final Reclaimer reclaimer;
     private final SlabCache cache;
     private final SegmentedHashTable segments;
@@ -33,17 +33,17 @@ final class KeyTable {
     private long cell;
     private long found;
 
-    /// The views through which this thread passes records to a snapshot; created when they are first needed.
-    private Snapshot.@Nullable Views shown;
+    /// Passes records to a snapshot; created when it is first needed.
+    private @Nullable RecordExporter exporter;
 
-    KeyTable(Access access, Keyspace keyspace, SlabCache cache, Database database) {
+    KeyTable(RecordAccess access, Databases databases, Reclaimer reclaimer, SlabCache cache) {
         this.access = access;
-        this.keyspace = keyspace;
+        this.databases = databases;
         this.cache = cache;
         this.segments = new SegmentedHashTable(
                 cache, record -> KeyRecord.key(record, hashedKey).hash());
-        this.reclaimer = keyspace.reclaimer();
-        this.database = database;
+        this.reclaimer = reclaimer;
+        this.database = databases.get(0);
     }
 
     /// Sets the initial capacity of new slot tables, in keys.
@@ -126,7 +126,7 @@ final class KeyTable {
     }
 
     boolean isSnapshotRunning() {
-        return keyspace.snapshot() != null;
+        return databases.snapshot() != null;
     }
 
     /// An estimate of the work of [#prepare()]; 0 if no snapshot needs the found record.
@@ -136,21 +136,19 @@ final class KeyTable {
 
     /// Like [#snapshotSteps()], for any record of a segment.
     long snapshotSteps(long word, long record) {
-        var snapshot = keyspace.snapshot();
-        return snapshot == null || snapshot.has(word, record) ? 0 : Snapshot.copySteps(record);
+        var snapshot = databases.snapshot();
+        return snapshot == null || snapshot.has(word, record) ? 0 : ValueWork.copySteps(record);
     }
 
     /// Passes the found record to the snapshot in progress, unless the snapshot already has it. Call it before anything
     /// in the record changes.
     void prepare() {
-        var snapshot = keyspace.snapshot();
+        var snapshot = databases.snapshot();
         if (snapshot != null && found != 0) {
-            var views = shown;
-            if (views == null) {
-                views = new Snapshot.Views();
-                shown = views;
+            if (exporter == null) {
+                exporter = new RecordExporter();
             }
-            snapshot.handOver(database.number, segment, found, views);
+            snapshot.handOver(database.number, segment, found, exporter);
         }
     }
 
@@ -158,7 +156,7 @@ final class KeyTable {
     /// already saved.
     private void keepOut(long record) {
         found = record;
-        var snapshot = keyspace.snapshot();
+        var snapshot = databases.snapshot();
         if (snapshot != null) {
             snapshot.skip(segment, record);
         }
@@ -176,7 +174,7 @@ final class KeyTable {
         KeyRecord.write(record, kind, options, keyLength, valueLength, expiresAtMs, 0, access.clock());
         Memory.copy(key.address(), KeyRecord.keyAddress(record), keyLength);
 
-        segment = segments.room(database.words.get(slot), key.hash(), keyspace.version());
+        segment = segments.room(database.words.get(slot), key.hash(), databases.version());
         database.words.set(slot, segments.root());
         Segment.insert(segment, Segment.tag(segment, key.hash()), record);
         Segment.setCount(segment, Segment.count(segment) + 1);

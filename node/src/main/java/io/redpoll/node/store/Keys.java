@@ -12,22 +12,19 @@ import org.jspecify.annotations.Nullable;
 /// Methods that take keys or a slot need the slot locks; [#scan(long, int, Visitor)] and [#random(Visitor)] take
 /// them themselves.
 public final class Keys {
-    static final int BYTES_IN_A_STEP = 128;
 
-    private final Access access;
+    private final RecordAccess access;
     private final KeyTable table;
     private final SlabCache cache;
-    private final Keyspace keyspace;
     private final Scan scan;
     private final ElementIterator elements = new ElementIterator();
-    private final Snapshot.Views views = new Snapshot.Views();
+    private final RecordExporter exporter = new RecordExporter();
 
-    Keys(Access access, KeyTable table, SlabCache cache, Keyspace keyspace) {
+    Keys(RecordAccess access, SlotLocks locks) {
         this.access = access;
-        this.table = table;
-        this.cache = cache;
-        this.keyspace = keyspace;
-        this.scan = new Scan(access, table, keyspace.locks());
+        this.table = access.table();
+        this.cache = access.cache();
+        this.scan = new Scan(access, locks);
     }
 
     public boolean exists(Slice key) {
@@ -83,12 +80,7 @@ public final class Keys {
     /// or bytes / 128 of any other value; 0 if there is no key. Does not count as a use.
     public long extent(Slice key) {
         long record = peek(key);
-        return record == 0 ? 0 : extent(record);
-    }
-
-    static long extent(long record) {
-        return KeyRecord.valueLength(record) / BYTES_IN_A_STEP
-                + ExternalValues.extent(KeyRecord.kind(record), KeyRecord.valueAddress(record));
+        return record == 0 ? 0 : ValueWork.extent(record);
     }
 
     /// Whether a snapshot is in progress that may [need][#extentForSnapshot(Slice)] values before they change.
@@ -106,7 +98,7 @@ public final class Keys {
     public void show(Slice key, SnapshotSink sink) {
         long record = peek(key);
         if (record != 0) {
-            Snapshot.show(access.database(), record, views, sink);
+            exporter.export(access.database(), record, sink);
         }
     }
 
@@ -355,7 +347,7 @@ public final class Keys {
 
     /// Number of keys in the database: see [Keyspace#size(int)].
     public long count() {
-        return keyspace.size(table.database().number);
+        return table.database().size();
     }
 
     /// Passes the next batch of a slot's keys with their values to a sink, including expired ones that are not removed
@@ -365,7 +357,7 @@ public final class Keys {
     /// @param position 0 for the first call, then the result of the previous call
     /// @return the position for the next call; 0 if there are no more keys
     public long show(int slot, long position, SnapshotSink sink) {
-        return Snapshot.show(table, slot, position, views, sink);
+        return exporter.exportSegment(table.database(), slot, position, sink);
     }
 
     /// Number of keys in a slot, including expired ones that are not removed yet.
@@ -378,7 +370,7 @@ public final class Keys {
         return scan.some(slot, max, visitor);
     }
 
-    /// Like [Access#look(Slice)], but without statistics and events.
+    /// Like [RecordAccess#look(Slice)], but without statistics and events.
     private long peek(Slice key) {
         long record = table.find(key);
         return record == 0 || KeyRecord.isExpired(record, access.nowMs()) ? 0 : record;

@@ -4,41 +4,22 @@ import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
-import io.redpoll.platform.bytes.HashSlot;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /// All keys of a node: numbered databases of 16384 slots.
 ///
 /// Safe for use by any thread; what needs a slot's lock says so.
 public final class Keyspace {
-
     private static final ProcessMemoryLimit PROCESS_LIMIT = ProcessMemoryLimit.ofProcess();
 
     /// How far a transaction or script may exceed even a small `maxmemory`.
     private static final long HEADROOM_BYTES_MIN = 64 << 20;
-
-    /// About how much of `maxmemory` is used without any key. With a lower limit, a server has no room for keys, as in
-    /// Redis.
-    private static final long OWN_BYTES = 32 << 10;
-
-    /// How many databases clients may use under a memory limit. Even an emptied one keeps about 2 KB of heap and page
-    /// tables, which no limit counts.
-    private static final long USED_DATABASES_MAX =
-            PROCESS_LIMIT.bytes() == 0 ? Long.MAX_VALUE : PROCESS_LIMIT.bytes() / (128 << 10);
-
-    /// All slots stay locked while this many databases are trimmed.
-    private static final int TRIMMED_DATABASES_MAX = 128;
 
     /// Means every database, as an argument.
     public static final int ALL = -1;
@@ -46,17 +27,14 @@ public final class Keyspace {
     private final KeyspaceConfig config;
     private final Slab slab;
     private final Clock clock;
-    private final SlotLocks locks = new SlotLocks();
+    private final Databases databases;
+    private final SlotLocks locks;
+    private final MemoryUsage usage;
     private final EvictionLimit evictionLimit;
     private final LoadLimit loadLimit;
 
-    private volatile IntPredicate retained = slot -> false;
-    private volatile Supplier<Runnable> longHolds = () -> () -> {};
     private volatile Runnable onReplicatedWrite = () -> {};
     private volatile Runnable onLoad = () -> {};
-    private final ExpiryAlarm expiryAlarm = new ExpiryAlarm();
-    private final AtomicReferenceArray<@Nullable Database> databases;
-    private final AtomicInteger usedDatabases = new AtomicInteger();
     private final Set<Access> accesses = ConcurrentHashMap.newKeySet();
     private final Reclaimer reclaimer;
 
@@ -64,19 +42,16 @@ public final class Keyspace {
     private final LongAdder otherChanges = new LongAdder();
     private final AtomicLong flushes = new AtomicLong();
 
-    // The snapshot in progress. Set with all slot locks held, and read with any one held. It is cleared without a lock
-    // when it ends: by then all segments have its number, so no thread uses it.
-    private volatile @Nullable Snapshot snapshot;
-    private long version;
-
     public Keyspace(KeyspaceConfig config, Slab slab, Clock clock) {
         this.config = config;
         this.slab = slab;
         this.clock = clock;
-        this.evictionLimit = new EvictionLimit(config, slab);
-        this.databases = new AtomicReferenceArray<>(config.databases());
+        this.databases = new Databases(config.databases());
+        this.locks = databases.locks();
         this.reclaimer = new Reclaimer(slab);
-        this.loadLimit = new LoadLimit(this, slab);
+        this.usage = new MemoryUsage(slab, reclaimer);
+        this.evictionLimit = new EvictionLimit(config, slab, usage);
+        this.loadLimit = new LoadLimit(usage, slab);
     }
 
     public SlotLocks locks() {
@@ -85,50 +60,50 @@ public final class Keyspace {
 
     /// Creates an access for one thread, which must close it when it ends.
     public Access access() {
-        var access = new Access(this, config, slab);
+        var access = new Access(this, databases, config, slab, clock);
         accesses.add(access);
         return access;
     }
 
     public int databases() {
-        return databases.length();
+        return databases.count();
     }
 
     /// Number of keys in a database, including expired ones that are not removed yet. It is a sum over slots that other
     /// threads may be changing; needs no lock.
     public long size(int database) {
-        var content = databaseIfPresent(database);
+        var content = databases.getIfPresent(database);
         return content == null ? 0 : content.size();
     }
 
     public long size(int database, int slot) {
-        var content = databaseIfPresent(database);
+        var content = databases.getIfPresent(database);
         return content == null ? 0 : content.counts.get(slot);
     }
 
     /// Size of a database's tables in bytes, without the records of its keys. Approximate if other threads change them.
     /// Needs no lock.
     public long tableBytes(int database) {
-        var content = databaseIfPresent(database);
+        var content = databases.getIfPresent(database);
         return content == null ? 0 : content.tableBytes();
     }
 
     /// Number of keys in a database that expire.
     public long volatileKeys(int database) {
-        var content = databaseIfPresent(database);
+        var content = databases.getIfPresent(database);
         return content == null ? 0 : content.volatileKeys();
     }
 
     /// Number of hashes in a database with fields that expire.
     public long timedHashes(int database) {
-        var content = databaseIfPresent(database);
+        var content = databases.getIfPresent(database);
         return content == null ? 0 : content.timedHashes();
     }
 
     /// Memory that is used by keys and tables. Approximate, because threads report their changes only from time to
     /// time. Even an empty keyspace uses some memory, which counts towards `maxmemory`.
     public long usedMemory() {
-        return OWN_BYTES + Math.max(0, slab.used());
+        return usage.bytes();
     }
 
     /// Bytes that the allocator got from the system.
@@ -216,7 +191,7 @@ public final class Keyspace {
     /// Whether a write that needs memory must first call [#evict(Access)]. Fast; needs no lock.
     public boolean isOverLimit() {
         long limit = evictionLimit.bytes();
-        return limit != EvictionLimit.NONE && isAbove(limit, slab.used());
+        return limit != EvictionLimit.NONE && usage.isAbove(limit, slab.used());
     }
 
     public LoadLimit loadLimit() {
@@ -239,13 +214,7 @@ public final class Keyspace {
 
     /// Whether this many more bytes would exceed a [ceiling][#ceilingBytes()]. Needs no lock.
     public boolean exceeds(long ceilingBytes, long moreBytes) {
-        return ceilingBytes != Long.MAX_VALUE && isAbove(ceilingBytes, slab.used() + moreBytes);
-    }
-
-    /// Whether memory use exceeds the limit. Memory that is being freed in the background counts as free.
-    private boolean isAbove(long limit, long used) {
-        long excess = used + OWN_BYTES - limit;
-        return excess > 0 && excess > reclaimer.pendingBytes();
+        return ceilingBytes != Long.MAX_VALUE && usage.isAbove(ceilingBytes, slab.used() + moreBytes);
     }
 
     /// Removes keys by the configured policy until memory is below the limit, or until the time limit for one
@@ -261,7 +230,7 @@ public final class Keyspace {
 
     /// Like [#evict(Access)], but also if memory is only slightly above the limit, and without a time limit.
     public boolean evictExactly(Access access) {
-        return !isOverLimitExactly() || access.eviction().runToTheEnd();
+        return !evictionLimit.isExceededExactly() || access.eviction().runToTheEnd();
     }
 
     /// Removes every expired key and field of a hash, and notifies the access's listener of each. It removes only about
@@ -277,11 +246,7 @@ public final class Keyspace {
     /// Sets the rule for the slots whose keys neither expire in the background nor are evicted. It is asked by any
     /// thread.
     public void retain(IntPredicate slots) {
-        retained = slots;
-    }
-
-    boolean isRetained(int slot) {
-        return retained.test(slot);
+        databases.retain(slots);
     }
 
     /// Like [#expireCycle(Access, long)], but can be stopped.
@@ -296,11 +261,12 @@ public final class Keyspace {
     ///
     /// @return milliseconds since 1970; a time in the distant past if the next cycle is due as usual
     public long nextExpiryMs(Runnable wake) {
+        var expiryAlarm = databases.expiryAlarm();
         expiryAlarm.onRing(wake);
         expiryAlarm.arm();
         long earliest = ExpiryTime.NEVER;
         for (int number = 0; number < databases(); number++) {
-            var content = databaseIfPresent(number);
+            var content = databases.getIfPresent(number);
             if (content != null) {
                 earliest = Math.min(earliest, content.earliest());
             }
@@ -332,8 +298,8 @@ public final class Keyspace {
     /// Like [#flush(int, Runnable)], for a caller that holds all locks.
     public long flushLocked(int database) {
         if (database != ALL) {
-            var content = databaseIfPresent(database);
-            var running = snapshot;
+            var content = databases.getIfPresent(database);
+            var running = databases.snapshot();
             if (running != null && content != null) {
                 running.beforeFlush(content);
             }
@@ -351,7 +317,7 @@ public final class Keyspace {
         long size = 0;
         for (int each = 0; each < databases(); each++) {
             if (size(each) > 0) {
-                cancelSnapshot();
+                databases.cancelSnapshot();
             }
             size += empty(each, bytesPerKey);
         }
@@ -359,7 +325,7 @@ public final class Keyspace {
     }
 
     private long empty(int database, double bytesPerKey) {
-        var content = databaseIfPresent(database);
+        var content = databases.getIfPresent(database);
         if (content == null) {
             return 0;
         }
@@ -371,31 +337,6 @@ public final class Keyspace {
             reclaimer.reclaim(tables, size, (long) (size * bytesPerKey));
         }
         return size;
-    }
-
-    /// Frees the pages of some databases whose keys were deleted one by one. Does nothing if a slot stays locked. The
-    /// caller holds no slot lock.
-    void trimEmptyDatabases() {
-        var emptied = IntStream.range(0, databases())
-                .mapToObj(this::databaseIfPresent)
-                .filter(Objects::nonNull)
-                .filter(Database::hasUnneededPages)
-                .limit(TRIMMED_DATABASES_MAX)
-                .toList();
-        if (emptied.isEmpty()) {
-            return;
-        }
-        int locked = 0;
-        while (locked < HashSlot.COUNT && locks.tryLock(locked, SlotLocks.PATIENCE_NS)) {
-            locked++;
-        }
-        try {
-            if (locked == HashSlot.COUNT) {
-                emptied.stream().filter(Database::hasUnneededPages).forEach(Database::clear);
-            }
-        } finally {
-            locks.unlockBelow(locked);
-        }
     }
 
     /// The average size of all keys.
@@ -414,9 +355,9 @@ public final class Keyspace {
 
     /// Swaps all keys of two databases. The caller holds all locks.
     public void exchangeLocked(int one, int other) {
-        var first = database(one);
-        var second = database(other);
-        var running = snapshot;
+        var first = databases.get(one);
+        var second = databases.get(other);
+        var running = databases.snapshot();
         if (running != null) {
             running.beforeExchange(one, other);
         }
@@ -446,18 +387,9 @@ public final class Keyspace {
 
     /// Like [#swapWith(Keyspace, Runnable)], for a caller that holds all locks of this one.
     public void swapWithLocked(Keyspace other) {
-        cancelSnapshot();
+        databases.cancelSnapshot();
         emptyAll();
-        other.locks.lockAll();
-        for (int number = 0; number < databases(); number++) {
-            var content = other.databaseIfPresent(number);
-            if (content != null) {
-                database(number).take(content);
-            }
-        }
-        version = Math.max(version, other.version);
-        other.locks.unlockAll();
-        expiryAlarm.ring();
+        databases.takeAll(other.databases);
         onLoad.run();
     }
 
@@ -465,34 +397,23 @@ public final class Keyspace {
     ///
     /// @param between called periodically, so that the caller can process what the sink has received
     public void showLocked(SnapshotSink sink, Runnable between) {
-        var access = access();
-        try {
-            for (int number = 0; number < databases(); number++) {
-                if (databaseIfPresent(number) != null) {
-                    access.begin(number, Access.BEFORE_ALL);
-                    Snapshot.show(access.table(), sink, between);
-                }
+        var exporter = new RecordExporter();
+        for (int number = 0; number < databases(); number++) {
+            var content = databases.getIfPresent(number);
+            if (content != null) {
+                exporter.exportAll(content, sink, between);
             }
-        } finally {
-            access.close();
         }
     }
 
-    /// Begins a snapshot. The sink will receive the content as it is when `atTheCut` runs, which happens while all
+    /// Begins a snapshot. The sink will receive the content as it is when `onStart` runs, which happens while all
     /// slots are locked. The caller holds no slot lock.
     ///
     /// @throws IllegalStateException if another snapshot is not complete
-    public Snapshot cut(SnapshotSink sink, Runnable atTheCut) {
+    public Snapshot cut(SnapshotSink sink, Runnable onStart) {
         locks.lockAll();
         try {
-            if (snapshot != null) {
-                throw new IllegalStateException("another snapshot is being made");
-            }
-            version++;
-            var begun = new Snapshot(this, sink, version);
-            atTheCut.run();
-            snapshot = begun;
-            return begun;
+            return databases.beginSnapshot(sink, onStart);
         } finally {
             locks.unlockAll();
         }
@@ -505,32 +426,6 @@ public final class Keyspace {
         accesses.forEach(Access::close);
     }
 
-    /// The database, which is created at its first use.
-    Database database(int number) {
-        var known = databases.get(number);
-        if (known != null) {
-            return known;
-        }
-        if (databases.compareAndSet(number, null, new Database(number, expiryAlarm))) {
-            usedDatabases.incrementAndGet();
-        }
-        return Objects.requireNonNull(databases.get(number));
-    }
-
-    /// See [Access#tryUseDatabase(int)].
-    boolean tryUseDatabase(int number) {
-        if (databases.get(number) == null && usedDatabases.get() >= USED_DATABASES_MAX) {
-            return false;
-        }
-        database(number);
-        return true;
-    }
-
-    @Nullable
-    Database databaseIfPresent(int number) {
-        return databases.get(number);
-    }
-
     void onReplicatedWrite(Runnable task) {
         onReplicatedWrite = task;
     }
@@ -541,34 +436,13 @@ public final class Keyspace {
         onReplicatedWrite.run();
     }
 
+    /// See [Databases#trimEmpty()].
+    void trimEmptyDatabases() {
+        databases.trimEmpty();
+    }
+
     Reclaimer reclaimer() {
         return reclaimer;
-    }
-
-    Clock clock() {
-        return clock;
-    }
-
-    /// The snapshot in progress, or null. A slot must be locked.
-    @Nullable
-    Snapshot snapshot() {
-        return snapshot;
-    }
-
-    /// The snapshot number for new segments. A slot must be locked.
-    long version() {
-        return version;
-    }
-
-    void end(Snapshot ended) {
-        if (snapshot == ended) {
-            snapshot = null;
-        }
-    }
-
-    boolean isOverLimitExactly() {
-        long limit = evictionLimit.bytes();
-        return limit != EvictionLimit.NONE && isAbove(limit, slab.usedExactly());
     }
 
     void forget(Access access) {
@@ -576,31 +450,8 @@ public final class Keyspace {
         accesses.remove(access);
     }
 
-    private void cancelSnapshot() {
-        var running = snapshot;
-        if (running != null) {
-            running.cancel();
-        }
-    }
-
     /// Sets what to call when a snapshot or the defragmenter keeps a lock for long. Its result is run afterwards.
     public void onLongHold(Supplier<Runnable> listener) {
-        longHolds = listener;
-    }
-
-    /// Runs a slow task. Meanwhile, other threads do not wait for a lock that the caller holds.
-    void holdForLong(int slot, Runnable task) {
-        if (locks.isHeldForLong(slot)) {
-            task.run();
-            return;
-        }
-        var end = longHolds.get();
-        locks.keepForLong(slot);
-        try {
-            task.run();
-        } finally {
-            locks.keepBriefly(slot);
-            end.run();
-        }
+        databases.onLongHold(listener);
     }
 }

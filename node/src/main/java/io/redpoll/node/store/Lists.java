@@ -16,7 +16,7 @@ public final class Lists {
     private static final int PACKED = Encoding.kind(Type.LIST, Encoding.LISTPACK);
     private static final int CHAIN = Encoding.kind(Type.LIST, Encoding.QUICKLIST);
 
-    private final Access access;
+    private final RecordAccess access;
     private final KeyTable table;
     private final SlabCache cache;
     private final ChunkChain chain;
@@ -32,10 +32,10 @@ public final class Lists {
     private long changes;
     private boolean shrunk;
 
-    Lists(Access access, KeyTable table, SlabCache cache) {
+    Lists(RecordAccess access) {
         this.access = access;
-        this.table = table;
-        this.cache = cache;
+        this.table = access.table();
+        this.cache = access.cache();
         this.chain = new ChunkChain(cache);
     }
 

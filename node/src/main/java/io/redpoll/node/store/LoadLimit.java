@@ -30,15 +30,15 @@ public final class LoadLimit {
         T run() throws IOException;
     }
 
-    private final Keyspace keyspace;
+    private final MemoryUsage usage;
     private final Slab slab;
     private volatile long uncheckedBytes;
     private volatile boolean isLoading;
     private volatile boolean isExceeded;
     private volatile boolean isReplicating;
 
-    LoadLimit(Keyspace keyspace, Slab slab) {
-        this.keyspace = keyspace;
+    LoadLimit(MemoryUsage usage, Slab slab) {
+        this.usage = usage;
         this.slab = slab;
     }
 
@@ -129,7 +129,7 @@ public final class LoadLimit {
     /// More data than a master with this limit accepts must stay below the ceiling, because the JVM may still grow.
     /// Swapped data counts, too.
     private long excessBytes() {
-        return keyspace.usedMemory() > ACCEPTED_BYTES ? -Swap.PROCESS.bytesSinceLoad() : REPLICA_EXCESS_BYTES_MAX;
+        return usage.bytes() > ACCEPTED_BYTES ? -Swap.PROCESS.bytesSinceLoad() : REPLICA_EXCESS_BYTES_MAX;
     }
 
     void refuseIfReplicating() {
@@ -175,7 +175,7 @@ public final class LoadLimit {
 
     /// The swap files count, because even little data can fill them with its gaps.
     private boolean isAlwaysAccepted(long moreBytes) {
-        return Math.max(keyspace.usedMemory(), Swap.PROCESS.bytes()) + moreBytes <= uncheckedBytes;
+        return Math.max(usage.bytes(), Swap.PROCESS.bytes()) + moreBytes <= uncheckedBytes;
     }
 
     /// Like [#require(long)], for buffers, of which only the large ones can be swapped.
@@ -188,6 +188,6 @@ public final class LoadLimit {
 
     private LoadTooLargeException loadFailure() {
         isExceeded = true;
-        return new LoadTooLargeException(keyspace.usedMemory());
+        return new LoadTooLargeException(usage.bytes());
     }
 }

@@ -16,7 +16,7 @@ final class Scan {
     private static final int FEW_EXPIRED_MAX = 10_000;
     private static final long LOCK_WAIT_NS = 200_000;
 
-    private final Access access;
+    private final RecordAccess access;
     private final KeyTable table;
     private final SlotLocks locks;
     private final SplittableRandom random = new SplittableRandom();
@@ -26,9 +26,9 @@ final class Scan {
     /// The expired keys that this call has skipped. A replica keeps them until its master deletes them.
     private long expiredCount;
 
-    Scan(Access access, KeyTable table, SlotLocks locks) {
+    Scan(RecordAccess access, SlotLocks locks) {
         this.access = access;
-        this.table = table;
+        this.table = access.table();
         this.locks = locks;
     }
 

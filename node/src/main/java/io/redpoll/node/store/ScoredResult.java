@@ -11,7 +11,7 @@ public final class ScoredResult implements AutoCloseable {
     /// About what [#sort()] allocates.
     private static final long SORTED_BYTES_PER_MEMBER = 32;
 
-    private final Access access;
+    private final RecordAccess access;
     private final KeyTable table;
     private final SlabCache cache;
     private final ScoredTable members;
@@ -21,10 +21,10 @@ public final class ScoredResult implements AutoCloseable {
     private long home;
     private boolean begun;
 
-    ScoredResult(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments) {
+    ScoredResult(RecordAccess access, SegmentedHashTable segments) {
         this.access = access;
-        this.table = table;
-        this.cache = cache;
+        this.table = access.table();
+        this.cache = access.cache();
         this.members = new ScoredTable(cache, segments);
     }
 

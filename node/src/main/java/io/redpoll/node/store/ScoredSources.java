@@ -1,6 +1,5 @@
 package io.redpoll.node.store;
 
-import io.redpoll.node.memory.SlabCache;
 import io.redpoll.platform.bytes.Slice;
 import java.util.Arrays;
 import java.util.function.Consumer;
@@ -22,7 +21,7 @@ public final class ScoredSources {
     /// Adding a member to a set costs about as much as this many lookups.
     private static final int LOOKUPS_PER_ADDITION = 8;
 
-    private final Access access;
+    private final RecordAccess access;
     private final MemberTable members;
     private final SetBuilder excluded;
     private final ScoredPack pack = new ScoredPack();
@@ -35,10 +34,10 @@ public final class ScoredSources {
     private int size;
     private boolean walksNothing;
 
-    ScoredSources(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments) {
+    ScoredSources(RecordAccess access, SegmentedHashTable segments, Sets sets) {
         this.access = access;
-        this.members = new MemberTable(cache, segments);
-        this.excluded = new SetBuilder(access, table, cache, segments);
+        this.members = new MemberTable(access.cache(), segments);
+        this.excluded = new SetBuilder(access, segments, sets);
     }
 
     public ScoredSources begin() {

@@ -13,19 +13,22 @@ public final class SetBuilder implements AutoCloseable {
     /// A larger result is not packed, because no memory is reserved for a second copy.
     private static final int COPIED_BYTES_MAX = 1 << 20;
 
-    private final Access access;
+    private final RecordAccess access;
     private final KeyTable table;
     private final SlabCache cache;
     private final MemberTable members;
+    private final Sets sets;
     private final ElementIterator elements = new ElementIterator();
     private long home;
     private long nameBytes;
 
-    SetBuilder(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments) {
+    /// @param sets stores a small result
+    SetBuilder(RecordAccess access, SegmentedHashTable segments, Sets sets) {
         this.access = access;
-        this.table = table;
-        this.cache = cache;
+        this.table = access.table();
+        this.cache = access.cache();
         this.members = new MemberTable(cache, segments);
+        this.sets = sets;
     }
 
     public SetBuilder begin() {
@@ -103,17 +106,16 @@ public final class SetBuilder implements AutoCloseable {
 
     /// Stores a large set as it is, and a small one member by member, so that it can be packed.
     private void store(Slice key) {
-        var set = access.sets();
-        if (set.isLarge(members.count()) || nameBytes > COPIED_BYTES_MAX) {
+        if (sets.isLarge(members.count()) || nameBytes > COPIED_BYTES_MAX) {
             table.find(key);
             table.create(key, TABLE, MemberTable.HOME_BYTES, Strings.NO_EXPIRY);
             Memory.copy(home, KeyRecord.valueAddress(table.find(key)), MemberTable.HOME_BYTES);
             members.create(home);
             return;
         }
-        set.claim(key);
+        sets.claim(key);
         for (var all = elements(); all.next(); ) {
-            set.add(all.name());
+            sets.add(all.name());
         }
     }
 }

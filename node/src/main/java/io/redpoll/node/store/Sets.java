@@ -20,7 +20,7 @@ public final class Sets {
     private static final int PACKED = Encoding.kind(Type.SET, Encoding.LISTPACK);
     private static final int TABLE = Encoding.kind(Type.SET, Encoding.TABLE);
 
-    private final Access access;
+    private final RecordAccess access;
     private final KeyTable table;
     private final SlabCache cache;
     private final MemberTable members;
@@ -37,10 +37,10 @@ public final class Sets {
     private int changes;
     private boolean isCleared;
 
-    Sets(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments) {
+    Sets(RecordAccess access, SegmentedHashTable segments) {
         this.access = access;
-        this.table = table;
-        this.cache = cache;
+        this.table = access.table();
+        this.cache = access.cache();
         this.members = new MemberTable(cache, segments);
     }
 

@@ -1,7 +1,6 @@
 package io.redpoll.node.store;
 
 import io.redpoll.platform.bytes.HashSlot;
-import io.redpoll.platform.bytes.Slice;
 import java.lang.invoke.VarHandle;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -20,31 +19,18 @@ import org.jspecify.annotations.Nullable;
 public final class Snapshot {
     private static final long FLUSHED_BYTES_MAX = 8 << 20;
 
-    /// Event loops do not wait for the lock of a larger value: about 10 ms.
-    static final long BRIEF_STEPS_MAX = 100_000;
-
     private static final long LOCK_WAIT_NS = 1_000_000;
 
-    /// How many elements are measured to estimate the bytes of a value.
-    private static final int SAMPLES = 1000;
-
-    private final Keyspace keyspace;
+    private final Databases databases;
     private final SnapshotSink sink;
     private final SnapshotSink walked;
     private final long version;
 
-    // The views of the thread that runs the snapshot.
-    private final Views views = new Views();
+    // Used only by the thread that runs the snapshot.
+    private final RecordExporter walkExporter = new RecordExporter();
     private int visited;
     private int shown;
     private int left;
-
-    /// The objects through which a thread reads records; expensive to create.
-    static final class Views {
-        private final Slice key = new Slice();
-        private final Slice value = new Slice();
-        private final ElementIterator elements = new ElementIterator();
-    }
 
     /// Set by any thread; read under a slot lock, so that nothing reaches the sink after [#run()] has seen it.
     private volatile boolean cancelled;
@@ -71,8 +57,8 @@ public final class Snapshot {
         }
     }
 
-    Snapshot(Keyspace keyspace, SnapshotSink sink, long version) {
-        this.keyspace = keyspace;
+    Snapshot(Databases databases, SnapshotSink sink, long version) {
+        this.databases = databases;
         this.sink = sink;
         this.walked = sink.ofWalk();
         this.version = version;
@@ -93,9 +79,9 @@ public final class Snapshot {
     ///     received; may block
     public boolean run(Runnable between) {
         try {
-            for (int number = 0; number < keyspace.databases(); number++) {
+            for (int number = 0; number < databases.count(); number++) {
                 // A database that was created later was empty at the cut.
-                var database = keyspace.databaseIfPresent(number);
+                var database = databases.getIfPresent(number);
                 for (int slot = 0; database != null && slot < HashSlot.COUNT && !cancelled; slot++) {
                     if (!isEmpty(database, slot)) {
                         walk(number, slot, between);
@@ -104,7 +90,7 @@ public final class Snapshot {
             }
             return !cancelled;
         } finally {
-            keyspace.end(this);
+            databases.endSnapshot(this);
         }
     }
 
@@ -132,7 +118,7 @@ public final class Snapshot {
         long position = 0;
         boolean atEnd;
         do {
-            while (!keyspace.locks().tryLock(slot, LOCK_WAIT_NS)) {
+            while (!databases.locks().tryLock(slot, LOCK_WAIT_NS)) {
                 between.run(); // writers of other slots may be waiting for that
                 if (cancelled) {
                     return;
@@ -140,7 +126,7 @@ public final class Snapshot {
             }
             try {
                 var moved = swaps;
-                var content = keyspace.database(moved == null ? database : moved.numbersNow[database]);
+                var content = databases.get(moved == null ? database : moved.numbersNow[database]);
                 long word = SegmentedHashTable.at(content.words.get(slot), position);
                 if (word == 0) {
                     return;
@@ -149,7 +135,7 @@ public final class Snapshot {
                 position = whole ? Segment.end(word) : position;
                 atEnd = whole && position == 0;
             } finally {
-                keyspace.locks().unlock(slot);
+                databases.locks().unlock(slot);
             }
             between.run();
             yieldCarrier();
@@ -190,7 +176,7 @@ public final class Snapshot {
             }
             if (!hasIt) {
                 shown++;
-                copy(database, record, views, walked, walked);
+                copy(database, record, walkExporter, walked, walked);
             }
         });
         if (left == 0) {
@@ -220,8 +206,8 @@ public final class Snapshot {
     /// Passes a record of a segment to the sink, unless the sink already has it. The slot is locked.
     ///
     /// @param database its number now
-    /// @param theirs the views of the calling thread
-    void handOver(int database, long word, long record, Views theirs) {
+    /// @param exporter that of the calling thread
+    void handOver(int database, long word, long record, RecordExporter exporter) {
         if (isThrough(word)) {
             return;
         }
@@ -229,33 +215,22 @@ public final class Snapshot {
         if (!KeyRecord.isHandedOver(record)) {
             KeyRecord.setHandedOver(record, true);
             var moved = swaps;
-            copy(moved == null ? database : moved.numbersAtCut[database], record, theirs, sink, sink.ofLargeValues());
+            copy(moved == null ? database : moved.numbersAtCut[database], record, exporter, sink, sink.ofLargeValues());
         }
     }
 
-    private void copy(int database, long record, Views theirs, SnapshotSink ifSmall, SnapshotSink ifLarge) {
-        if (copySteps(record) > BRIEF_STEPS_MAX) {
-            keyspace.holdForLong(
-                    KeyRecord.key(record, theirs.key).slot(), () -> show(database, record, theirs, ifLarge));
+    private void copy(int database, long record, RecordExporter exporter, SnapshotSink ifSmall, SnapshotSink ifLarge) {
+        if (ValueWork.copySteps(record) > ValueWork.BRIEF_STEPS_MAX) {
+            databases.holdForLong(exporter.slotOf(record), () -> exporter.export(database, record, ifLarge));
         } else {
-            show(database, record, theirs, ifSmall);
+            exporter.export(database, record, ifSmall);
         }
-    }
-
-    /// Like [Keys#extent(Slice)], but also counts the bytes of the elements.
-    static long copySteps(long record) {
-        long steps = Keys.extent(record);
-        return steps > BRIEF_STEPS_MAX
-                ? steps
-                : steps
-                        + ExternalValues.bytes(KeyRecord.kind(record), KeyRecord.valueAddress(record), SAMPLES)
-                                / Keys.BYTES_IN_A_STEP;
     }
 
     /// Called before two databases are swapped. All slots are locked.
     void beforeExchange(int one, int other) {
         var before = swaps;
-        var moved = before == null ? new Swaps(keyspace.databases()) : before;
+        var moved = before == null ? new Swaps(databases.count()) : before;
         moved.exchange(one, other);
         swaps = moved;
         VarHandle.releaseFence(); // pairs with the fence in isEmpty
@@ -263,7 +238,7 @@ public final class Snapshot {
 
     /// Called before a database is emptied. All slots are locked.
     void beforeFlush(Database database) {
-        var theirs = new Views();
+        var exporter = new RecordExporter();
         long[] leftBytes = {FLUSHED_BYTES_MAX};
         for (int slot = 0; slot < HashSlot.COUNT && !cancelled; slot++) {
             long root = database.words.get(slot);
@@ -271,7 +246,7 @@ public final class Snapshot {
                 if (!isThrough(word)) {
                     Segment.forEach(word, record -> {
                         if (!has(word, record) && tryDeduct(record, leftBytes)) {
-                            handOver(database.number, word, record, theirs);
+                            handOver(database.number, word, record, exporter);
                         }
                     });
                 }
@@ -309,41 +284,5 @@ public final class Snapshot {
             Segment.forEach(word, record -> KeyRecord.setHandedOver(record, false));
         }
         Segment.setMarked(word, version);
-    }
-
-    /// Passes a whole database to a sink. All slots are locked.
-    static void show(KeyTable table, SnapshotSink sink, Runnable between) {
-        var views = new Views();
-        for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            long position = 0;
-            do {
-                position = show(table, slot, position, views, sink);
-                between.run();
-            } while (position != 0);
-        }
-    }
-
-    /// Passes one segment of a locked slot to a sink.
-    ///
-    /// @return the position of the next segment; 0 if it was the last
-    static long show(KeyTable table, int slot, long position, Views views, SnapshotSink sink) {
-        long word = table.segmentAt(slot, position);
-        if (word == 0) {
-            return 0;
-        }
-        Segment.forEach(word, record -> show(table.database().number, record, views, sink));
-        return Segment.end(word);
-    }
-
-    /// Passes one record to a sink, using the caller's views.
-    static void show(int database, long record, Views views, SnapshotSink sink) {
-        var key = KeyRecord.key(record, views.key);
-        int mark = KeyRecord.clock(record);
-        if (KeyRecord.isString(record)) {
-            sink.string(database, key, KeyRecord.value(record, views.value), KeyRecord.expiresAt(record), mark);
-        } else {
-            var elements = views.elements.open(KeyRecord.kind(record), KeyRecord.valueAddress(record));
-            sink.elements(database, key, elements, KeyRecord.expiresAt(record), mark);
-        }
     }
 }

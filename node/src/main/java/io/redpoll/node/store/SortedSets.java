@@ -19,7 +19,7 @@ public final class SortedSets {
     static final int PACKED = Encoding.kind(Type.SORTED_SET, Encoding.LISTPACK);
     static final int SKIPLIST = Encoding.kind(Type.SORTED_SET, Encoding.SKIPLIST);
 
-    private final Access access;
+    private final RecordAccess access;
     private final KeyTable table;
     private final SlabCache cache;
     private final ScoredPack pack = new ScoredPack();
@@ -43,13 +43,13 @@ public final class SortedSets {
     private boolean begun;
 
     /// @param segments the result of [MemberTable#segments(SlabCache)]
-    SortedSets(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments) {
+    SortedSets(RecordAccess access, SegmentedHashTable segments, Sets sets) {
         this.access = access;
-        this.table = table;
-        this.cache = cache;
+        this.table = access.table();
+        this.cache = access.cache();
         this.members = new ScoredTable(cache, segments);
-        this.sources = new ScoredSources(access, table, cache, segments);
-        this.result = new ScoredResult(access, table, cache, segments);
+        this.sources = new ScoredSources(access, segments, sets);
+        this.result = new ScoredResult(access, segments);
     }
 
     /// An empty list of sources. It is independent of the opened sorted set.

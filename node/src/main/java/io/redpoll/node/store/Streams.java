@@ -43,7 +43,7 @@ public final class Streams {
     /// @param words has the names at its even indexes
     public record SharedNames(IntFunction<Slice> words, int count) {}
 
-    private final Access access;
+    private final RecordAccess access;
     private final KeyTable table;
     private final SlabCache cache;
     private final CountedTree tree;
@@ -65,10 +65,10 @@ public final class Streams {
     private long chunkMs;
     private long chunkSeq;
 
-    Streams(Access access, KeyTable table, SlabCache cache) {
+    Streams(RecordAccess access) {
         this.access = access;
-        this.table = table;
-        this.cache = cache;
+        this.table = access.table();
+        this.cache = access.cache();
         this.tree = new CountedTree(cache, 16);
         this.groups = new StreamGroups(this, cache, tree);
         this.producerIds = new ProducerIds(this, cache, tree);
@@ -154,7 +154,7 @@ public final class Streams {
     /// The time of the command, or the current time during replay. Used for the times at which consumers were last
     /// seen.
     public long nowMs() {
-        return access.nowMs() == Access.BEFORE_ALL ? access.clockMs() : access.nowMs();
+        return access.nowMs() == ExpiryTime.BEFORE_ALL ? access.clockMs() : access.nowMs();
     }
 
     boolean isReplaying() {

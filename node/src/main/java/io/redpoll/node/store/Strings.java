@@ -20,13 +20,13 @@ public final class Strings {
     /// The kind of a string that was changed in place.
     static final int EDITED = Encoding.kind(Type.STRING, Encoding.EDITED);
 
-    private final Access access;
+    private final RecordAccess access;
     private final KeyTable table;
     private final Slice value = new Slice();
 
-    Strings(Access access, KeyTable table) {
+    Strings(RecordAccess access) {
         this.access = access;
-        this.table = table;
+        this.table = access.table();
     }
 
     /// The value, or null if there is no key. It is valid until the lock is released, or until the next call on this

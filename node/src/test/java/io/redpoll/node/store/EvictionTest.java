@@ -160,7 +160,7 @@ class EvictionTest {
         fill();
         store.config.policy(policy);
         assertTrue(store.keyspace.evictExactly(store.access));
-        assertFalse(store.keyspace.isOverLimitExactly());
+        assertFalse(store.keyspace.evictionLimit().isExceededExactly());
         long left = store.keyspace.size(0);
         assertTrue(left > KEYS * 8 / 10 && left < KEYS, "left " + left);
         if (policy.onlyVolatile()) {
@@ -173,7 +173,7 @@ class EvictionTest {
         fill();
         store.config.policy(EvictionPolicy.ALLKEYS_LRU).tenacity(0);
         int commands = 0;
-        while (store.keyspace.isOverLimitExactly()) {
+        while (store.keyspace.evictionLimit().isExceededExactly()) {
             long before = store.keyspace.size(0);
             assertTrue(store.keyspace.evict(store.access));
             assertTrue(before - store.keyspace.size(0) <= 16, "of " + before + " left " + store.keyspace.size(0));

@@ -1,0 +1,191 @@
+package io.redpoll.node.store;
+
+import io.redpoll.node.config.ProcessMemoryLimit;
+import io.redpoll.platform.bytes.HashSlot;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.IntPredicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// The state of a keyspace that all threads share: its databases, their locks, and the snapshot in progress.
+///
+/// Safe for use by any thread; what needs a slot's lock says so.
+final class Databases {
+    private static final long PROCESS_LIMIT_BYTES =
+            ProcessMemoryLimit.ofProcess().bytes();
+
+    /// How many databases clients may use under a memory limit. Even an emptied one keeps about 2 KB of heap and page
+    /// tables, which no limit counts.
+    private static final long USED_DATABASES_MAX =
+            PROCESS_LIMIT_BYTES == 0 ? Long.MAX_VALUE : PROCESS_LIMIT_BYTES / (128 << 10);
+
+    /// All slots stay locked while this many databases are trimmed.
+    private static final int TRIMMED_DATABASES_MAX = 128;
+
+    private final AtomicReferenceArray<@Nullable Database> databases;
+    private final AtomicInteger usedDatabases = new AtomicInteger();
+    private final SlotLocks locks = new SlotLocks();
+    private final ExpiryAlarm expiryAlarm = new ExpiryAlarm();
+
+    private volatile IntPredicate retained = slot -> false;
+    private volatile Supplier<Runnable> longHolds = () -> () -> {};
+
+    // The snapshot in progress. Set with all slot locks held, and read with any one held. It is cleared without a lock
+    // when it ends: by then all segments have its number, so no thread uses it.
+    private volatile @Nullable Snapshot snapshot;
+    private long version;
+
+    Databases(int count) {
+        this.databases = new AtomicReferenceArray<>(count);
+    }
+
+    SlotLocks locks() {
+        return locks;
+    }
+
+    ExpiryAlarm expiryAlarm() {
+        return expiryAlarm;
+    }
+
+    /// The configured number of databases, whether they are in use or not.
+    int count() {
+        return databases.length();
+    }
+
+    /// The database, which is created at its first use.
+    Database get(int number) {
+        var known = databases.get(number);
+        if (known != null) {
+            return known;
+        }
+        if (databases.compareAndSet(number, null, new Database(number, expiryAlarm))) {
+            usedDatabases.incrementAndGet();
+        }
+        return Objects.requireNonNull(databases.get(number));
+    }
+
+    @Nullable
+    Database getIfPresent(int number) {
+        return databases.get(number);
+    }
+
+    /// Creates a database if needed; returns false if it is a new one, and the memory limit allows no more.
+    boolean tryUse(int number) {
+        if (databases.get(number) == null && usedDatabases.get() >= USED_DATABASES_MAX) {
+            return false;
+        }
+        get(number);
+        return true;
+    }
+
+    /// Takes over the content of other databases, which no other thread uses. These databases are empty, and all their
+    /// slots are locked.
+    void takeAll(Databases other) {
+        other.locks.lockAll();
+        for (int number = 0; number < count(); number++) {
+            var content = other.getIfPresent(number);
+            if (content != null) {
+                get(number).take(content);
+            }
+        }
+        version = Math.max(version, other.version);
+        other.locks.unlockAll();
+        expiryAlarm.ring();
+    }
+
+    /// Frees the pages of some databases whose keys were deleted one by one. Does nothing if a slot stays locked. The
+    /// caller holds no slot lock.
+    void trimEmpty() {
+        var emptied = IntStream.range(0, count())
+                .mapToObj(this::getIfPresent)
+                .filter(Objects::nonNull)
+                .filter(Database::hasUnneededPages)
+                .limit(TRIMMED_DATABASES_MAX)
+                .toList();
+        if (emptied.isEmpty()) {
+            return;
+        }
+        int locked = 0;
+        while (locked < HashSlot.COUNT && locks.tryLock(locked, SlotLocks.PATIENCE_NS)) {
+            locked++;
+        }
+        try {
+            if (locked == HashSlot.COUNT) {
+                emptied.stream().filter(Database::hasUnneededPages).forEach(Database::clear);
+            }
+        } finally {
+            locks.unlockBelow(locked);
+        }
+    }
+
+    /// See [Keyspace#retain(IntPredicate)].
+    void retain(IntPredicate slots) {
+        retained = slots;
+    }
+
+    boolean isRetained(int slot) {
+        return retained.test(slot);
+    }
+
+    /// The snapshot in progress, or null. A slot must be locked.
+    @Nullable
+    Snapshot snapshot() {
+        return snapshot;
+    }
+
+    /// The snapshot number for new segments. A slot must be locked.
+    long version() {
+        return version;
+    }
+
+    /// Begins a snapshot, and runs a task at that moment. All slots are locked.
+    ///
+    /// @throws IllegalStateException if another snapshot is not complete
+    Snapshot beginSnapshot(SnapshotSink sink, Runnable onStart) {
+        if (snapshot != null) {
+            throw new IllegalStateException("another snapshot is being made");
+        }
+        version++;
+        var begun = new Snapshot(this, sink, version);
+        onStart.run();
+        snapshot = begun;
+        return begun;
+    }
+
+    void endSnapshot(Snapshot ended) {
+        if (snapshot == ended) {
+            snapshot = null;
+        }
+    }
+
+    void cancelSnapshot() {
+        var running = snapshot;
+        if (running != null) {
+            running.cancel();
+        }
+    }
+
+    /// See [Keyspace#onLongHold(Supplier)].
+    void onLongHold(Supplier<Runnable> listener) {
+        longHolds = listener;
+    }
+
+    /// Runs a slow task. Meanwhile, other threads do not wait for a lock that the caller holds.
+    void holdForLong(int slot, Runnable task) {
+        if (locks.isHeldForLong(slot)) {
+            task.run();
+            return;
+        }
+        var end = longHolds.get();
+        locks.keepForLong(slot);
+        try {
+            task.run();
+        } finally {
+            locks.keepBriefly(slot);
+            end.run();
+        }
+    }
+}
