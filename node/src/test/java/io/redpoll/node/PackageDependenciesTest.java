@@ -107,6 +107,22 @@ class PackageDependenciesTest {
                 .check(CLASSES);
     }
 
+    @Test
+    void thePackagesOfTheStoreFormLayers() {
+        var lowestFirst = List.of("store.listpack", "store.tree", "store.stream", "store");
+        for (int lower = 0; lower < lowestFirst.size(); lower++) {
+            for (var higher : lowestFirst.subList(lower + 1, lowestFirst.size())) {
+                noClasses()
+                        .that()
+                        .resideInAPackage(ROOT + "." + lowestFirst.get(lower))
+                        .should()
+                        .dependOnClassesThat()
+                        .resideInAPackage(ROOT + "." + higher)
+                        .check(CLASSES);
+            }
+        }
+    }
+
     /// If no code reads a directive, it must be declared as having no effect, and must not be in a configuration
     /// record.
     @Test

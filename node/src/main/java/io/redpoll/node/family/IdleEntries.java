@@ -1,10 +1,10 @@
 package io.redpoll.node.family;
 
-import io.redpoll.node.store.PendingEntries;
-import io.redpoll.node.store.StreamGroup;
-import io.redpoll.node.store.StreamGroups;
-import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Streams;
+import io.redpoll.node.store.stream.PendingEntries;
+import io.redpoll.node.store.stream.StreamGroup;
+import io.redpoll.node.store.stream.StreamGroups;
+import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.process.HeapBudget;
 import java.util.ArrayList;
 import java.util.Comparator;

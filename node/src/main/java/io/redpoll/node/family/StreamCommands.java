@@ -14,10 +14,10 @@ import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
-import io.redpoll.node.store.StreamEntries;
-import io.redpoll.node.store.StreamId;
-import io.redpoll.node.store.StreamTrim.References;
 import io.redpoll.node.store.Streams;
+import io.redpoll.node.store.stream.StreamEntries;
+import io.redpoll.node.store.stream.StreamId;
+import io.redpoll.node.store.stream.StreamTrim.References;
 import io.redpoll.platform.bytes.Slice;
 import java.util.Objects;
 

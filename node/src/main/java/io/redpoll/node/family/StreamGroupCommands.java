@@ -17,9 +17,9 @@ import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
-import io.redpoll.node.store.StreamGroup;
-import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Streams;
+import io.redpoll.node.store.stream.StreamGroup;
+import io.redpoll.node.store.stream.StreamId;
 
 /// Consumer groups, which share the entries of a stream: commands that create and delete them, and XACK.
 public final class StreamGroupCommands implements Family {

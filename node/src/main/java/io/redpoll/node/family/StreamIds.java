@@ -2,8 +2,8 @@ package io.redpoll.node.family;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.error.CommandException;
-import io.redpoll.node.store.StreamEntries;
-import io.redpoll.node.store.StreamId;
+import io.redpoll.node.store.stream.StreamEntries;
+import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import org.jspecify.annotations.Nullable;

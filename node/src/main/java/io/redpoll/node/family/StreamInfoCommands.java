@@ -12,14 +12,14 @@ import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.error.CommandException;
-import io.redpoll.node.store.PendingEntries;
-import io.redpoll.node.store.StreamConsumer;
-import io.redpoll.node.store.StreamContent;
-import io.redpoll.node.store.StreamEntries;
-import io.redpoll.node.store.StreamGroup;
-import io.redpoll.node.store.StreamId;
-import io.redpoll.node.store.StreamProducers;
 import io.redpoll.node.store.Streams;
+import io.redpoll.node.store.stream.PendingEntries;
+import io.redpoll.node.store.stream.StreamConsumer;
+import io.redpoll.node.store.stream.StreamContent;
+import io.redpoll.node.store.stream.StreamEntries;
+import io.redpoll.node.store.stream.StreamGroup;
+import io.redpoll.node.store.stream.StreamId;
+import io.redpoll.node.store.stream.StreamProducers;
 import io.redpoll.proto.resp.RespWriter;
 
 /// XINFO: information about streams, their groups and consumers.

@@ -2,12 +2,12 @@ package io.redpoll.node.rdb;
 
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Event;
-import io.redpoll.node.store.StreamConsumer;
-import io.redpoll.node.store.StreamGroup;
-import io.redpoll.node.store.StreamId;
-import io.redpoll.node.store.Streams.SharedNames;
 import io.redpoll.node.store.Strings;
 import io.redpoll.node.store.Type;
+import io.redpoll.node.store.stream.SharedNames;
+import io.redpoll.node.store.stream.StreamConsumer;
+import io.redpoll.node.store.stream.StreamGroup;
+import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespLimits;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package io.redpoll.node.rdb;
 
-import io.redpoll.node.store.BackLength;
+import io.redpoll.node.store.listpack.BackLength;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 

@@ -1,6 +1,6 @@
 package io.redpoll.node.rdb;
 
-import io.redpoll.node.store.StreamId;
+import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Memory;
 
 /// Finds the pending entries of one consumer group while a stream is being read: the file first lists all of them in

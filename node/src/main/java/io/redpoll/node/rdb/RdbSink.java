@@ -1,7 +1,7 @@
 package io.redpoll.node.rdb;
 
-import io.redpoll.node.store.StreamId;
-import io.redpoll.node.store.Streams.SharedNames;
+import io.redpoll.node.store.stream.SharedNames;
+import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Slice;
 import java.util.function.IntFunction;
 
@@ -83,7 +83,7 @@ public interface RdbSink {
     /// A consumer group. Its consumers follow, each with its pending entries.
     ///
     /// @param delivered the last id that was delivered
-    /// @param read how many entries it has read, or [io.redpoll.node.store.StreamGroup#UNKNOWN]
+    /// @param read how many entries it has read, or [io.redpoll.node.store.stream.StreamGroup#UNKNOWN]
     void group(Slice name, StreamId delivered, long read);
 
     void consumer(Slice name, long seenMs, long activeMs);

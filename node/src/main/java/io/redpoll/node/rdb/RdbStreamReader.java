@@ -1,9 +1,10 @@
 package io.redpoll.node.rdb;
 
 import io.redpoll.node.rdb.PackedEntries.Format;
-import io.redpoll.node.store.StreamGroup;
-import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Streams;
+import io.redpoll.node.store.stream.SharedNames;
+import io.redpoll.node.store.stream.StreamGroup;
+import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 import java.util.function.IntFunction;
@@ -177,7 +178,7 @@ final class RdbStreamReader implements AutoCloseable {
         if (chunk.nextNumber(text) != 0) {
             throw damaged();
         }
-        sink.chunk(new Streams.SharedNames(index -> words.names.at(index / 2), names));
+        sink.chunk(new SharedNames(index -> words.names.at(index / 2), names));
         while (chunk.hasNext()) {
             long flags = chunk.nextNumber(text);
             var id = new StreamId(first.ms() + chunk.nextNumber(text), first.seq() + chunk.nextNumber(text));

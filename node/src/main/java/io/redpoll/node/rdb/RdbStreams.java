@@ -1,10 +1,10 @@
 package io.redpoll.node.rdb;
 
-import io.redpoll.node.store.PendingEntries;
-import io.redpoll.node.store.StreamContent;
-import io.redpoll.node.store.StreamGroup;
-import io.redpoll.node.store.StreamId;
-import io.redpoll.node.store.StreamProducers;
+import io.redpoll.node.store.stream.PendingEntries;
+import io.redpoll.node.store.stream.StreamContent;
+import io.redpoll.node.store.stream.StreamGroup;
+import io.redpoll.node.store.stream.StreamId;
+import io.redpoll.node.store.stream.StreamProducers;
 
 /// Writes streams in the format of RDB files; [RdbStreamReader] reads them. The format, with the additions of Redis 7.0
 /// and 7.2 (rdb.c):

@@ -1,7 +1,7 @@
 package io.redpoll.node.rdb;
 
 import io.redpoll.node.store.HyperLogLogs;
-import io.redpoll.node.store.StreamId;
+import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Slice;
 import java.util.function.IntFunction;
 

@@ -1,8 +1,8 @@
 package io.redpoll.node.rdb;
 
 import io.redpoll.node.config.EncodingConfig;
-import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Strings;
+import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Slice;
 import java.util.function.IntFunction;
 

@@ -1,10 +1,10 @@
 package io.redpoll.node.rebuild;
 
-import io.redpoll.node.store.PendingEntries;
-import io.redpoll.node.store.StreamContent;
-import io.redpoll.node.store.StreamEntries;
-import io.redpoll.node.store.StreamGroup;
-import io.redpoll.node.store.StreamProducers;
+import io.redpoll.node.store.stream.PendingEntries;
+import io.redpoll.node.store.stream.StreamContent;
+import io.redpoll.node.store.stream.StreamEntries;
+import io.redpoll.node.store.stream.StreamGroup;
+import io.redpoll.node.store.stream.StreamProducers;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 

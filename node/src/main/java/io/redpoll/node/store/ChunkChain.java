@@ -1,7 +1,9 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.memory.BlockMover;
 import io.redpoll.node.memory.SizeClass;
 import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.store.listpack.Listpack;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.process.MemoryCeiling;

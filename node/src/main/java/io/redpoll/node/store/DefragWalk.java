@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.memory.BlockMover;
 import io.redpoll.node.memory.Evacuation;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.platform.bytes.HashSlot;

@@ -1,5 +1,10 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.store.listpack.Listpack;
+import io.redpoll.node.store.listpack.ListpackText;
+import io.redpoll.node.store.stream.StreamContent;
+import io.redpoll.node.store.tree.CountedTree;
+import io.redpoll.node.store.tree.TreeCursor;
 import io.redpoll.platform.bytes.Doubles;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
@@ -89,7 +94,7 @@ public final class ElementIterator {
                 count = (int) Math.min(ChunkChain.count(value), Integer.MAX_VALUE);
                 list.open(kind, value);
             }
-            case Encoding.STREAM -> count = (int) StreamRoot.length(value);
+            case Encoding.STREAM -> count = (int) stream().length();
             default -> throw new AssertionError("no elements are known of encoding " + encoding);
         }
         return this;

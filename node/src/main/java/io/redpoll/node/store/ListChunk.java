@@ -1,6 +1,7 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.store.listpack.Listpack;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 

@@ -1,5 +1,7 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.store.listpack.Listpack;
+
 /// A position in a list: one of its elements, as an entry of a listpack.
 ///
 /// Valid until the list changes. Used by one thread at a time.

@@ -1,6 +1,8 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.store.listpack.Listpack;
+import io.redpoll.node.store.listpack.ListpackText;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 import java.util.function.Consumer;

@@ -1,6 +1,8 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.store.tree.CountedTree;
+import io.redpoll.node.store.tree.TreeCursor;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 
@@ -50,7 +52,7 @@ final class MemberTree extends CountedTree {
     }
 
     @Override
-    int compareTied(long record, long sought) {
+    protected int compareTied(long record, long sought) {
         long address = MemberRecord.nameAddress(record);
         int length = MemberRecord.nameLength(record);
         return sought == NO_ITEM

@@ -1,5 +1,7 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.store.listpack.Listpack;
+import io.redpoll.node.store.listpack.ListpackText;
 import io.redpoll.platform.bytes.Doubles;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;

@@ -1,6 +1,8 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.store.listpack.Listpack;
+import io.redpoll.node.store.tree.TreeCursor;
 import io.redpoll.platform.bytes.Slice;
 
 /// A temporary sorted set that a command builds, in order to store it at a key or to reply with it.

@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.store.listpack.Listpack;
 import io.redpoll.platform.bytes.Slice;
 import java.util.Arrays;
 import java.util.function.Consumer;

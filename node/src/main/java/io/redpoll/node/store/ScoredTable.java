@@ -1,6 +1,8 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.store.tree.CountedTree;
+import io.redpoll.node.store.tree.TreeCursor;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 

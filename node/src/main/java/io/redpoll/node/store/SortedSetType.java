@@ -2,6 +2,7 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.store.tree.CountedTree;
 
 /// Sorted sets: a [Listpack], or a [ScoredTable].
 final class SortedSetType implements ValueType {

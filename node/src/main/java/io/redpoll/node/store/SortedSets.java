@@ -2,6 +2,9 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.store.listpack.Listpack;
+import io.redpoll.node.store.listpack.ListpackSearch;
+import io.redpoll.node.store.tree.TreeCursor;
 import io.redpoll.platform.bytes.Doubles;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;

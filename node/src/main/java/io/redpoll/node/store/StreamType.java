@@ -2,8 +2,9 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.store.stream.StreamMemory;
 
-/// Streams, whose record holds a [StreamRoot].
+/// Streams, whose record holds their metadata, and refers to their chunks and groups.
 final class StreamType implements ValueType {
     private static final int ENTRIES_PER_CHUNK = 100;
 

@@ -1,77 +1,29 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.config.EncodingConfig;
-import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.store.stream.StreamEditor;
 import io.redpoll.platform.bytes.Slice;
-import java.util.function.IntFunction;
-import org.jspecify.annotations.Nullable;
 
-/// Streams: entries of fields with values, in the order of their ids. One is opened at a time: [#open(Slice)] opens it
-/// for reading, [#claim(Slice)] for changes. The other methods apply to the opened one.
+/// Streams at their keys. One is opened at a time: [#open(Slice)] opens it for reading, [#claim(Slice)] for changes.
+/// The other methods, most of which are in [StreamEditor], apply to the opened one.
 ///
-/// Entries are packed into chunks. A single chunk is stored in the key's record; several are in a tree. A stream's key
-/// continues to exist when the stream is empty. Used by one thread, with the slot of the opened key locked. Arguments
-/// must not point into the store.
-public final class Streams {
+/// A stream's key continues to exist when the stream is empty. Used by one thread, with the slot of the opened key
+/// locked.
+public final class Streams extends StreamEditor {
     private static final int KIND = Encoding.kind(Type.STREAM, Encoding.STREAM);
-
-    /// The largest chunk, whatever the configured limits are. It leaves room for the other data in the key's record,
-    /// and for counters that grow.
-    private static final long CHUNK_BYTES_MAX = Listpack.BYTES_MAX - 1024L;
-
-    /// The most names, values and numbers in a chunk of several entries, whatever is configured or loaded. A search for
-    /// an id walks over them.
-    private static final int CHUNK_ELEMENTS_MAX = 10_000;
-
-    /// An entry that is too large for a chunk gets one of its own, which is never copied.
-    private static final long ENTRY_BYTES_MAX = Slice.VALUE_BYTES_MAX - 1024;
-
-    /// The maximum count of numbers that are stored for an entry besides its names and values: its flags and counters,
-    /// plus the chunk's if it is the first entry.
-    private static final int ENTRY_NUMBERS = 12;
-
-    /// A replay ends a chunk early only if the copies of an entry's names have about this size, so that chunks stay
-    /// worth their overhead.
-    private static final int REPEATED_NAMES_BYTES_MIN = 1024;
-
-    private static final int FIELDS_SKIPPED_IN_A_STEP = 10;
-    private static final int FIELDS_WRITTEN_IN_A_STEP = 2;
-    private static final int BYTES_WRITTEN_IN_A_STEP = 200;
-
-    /// The field names of a chunk's master entry.
-    ///
-    /// @param words has the names at its even indexes
-    public record SharedNames(IntFunction<Slice> words, int count) {}
 
     private final RecordAccess access;
     private final KeyTable table;
-    private final SlabCache cache;
-    private final CountedTree tree;
-    private final TreeCursor cursor = new TreeCursor();
-    private final StreamContent content = new StreamContent();
-    private final StreamEntries entries = new StreamEntries();
-    private final StreamEntries changedEntries = new StreamEntries();
-    private final StreamGroups groups;
-    private final ProducerIds producerIds;
-    private final StreamIdText idText = new StreamIdText();
 
     // The key of the opened stream.
     private Slice key = new Slice();
     private long record;
     private int changes;
 
-    // The current chunk. Its id determines its place in the tree.
-    private long chunk;
-    private long chunkMs;
-    private long chunkSeq;
-
     Streams(RecordAccess access) {
+        super(access.cache());
         this.access = access;
         this.table = access.table();
-        this.cache = access.cache();
-        this.tree = new CountedTree(cache, 16);
-        this.groups = new StreamGroups(this, cache, tree);
-        this.producerIds = new ProducerIds(this, cache, tree);
     }
 
     /// Opens the stream at a key for reading.
@@ -97,524 +49,11 @@ public final class Streams {
         return found != 0;
     }
 
-    /// Whether the opened stream exists.
-    public boolean exists() {
-        return record != 0;
-    }
-
-    /// A view of the stream, which must exist. It is valid until the stream changes, and all calls return the same
-    /// object.
-    public StreamContent content() {
-        return content.open(root());
-    }
-
-    /// Changes the consumer groups of the stream.
-    public StreamGroups groups() {
-        return groups;
-    }
-
-    /// Finds and changes the ids of idempotent producers.
-    public ProducerIds producerIds() {
-        return producerIds;
-    }
-
-    long root() {
-        return KeyRecord.valueAddress(record);
-    }
-
-    /// The entries from one id up to another, both inclusive. The stream must exist. All calls return the same object.
-    public StreamEntries entries(StreamId from, StreamId to) {
-        return entries.open(tree, root(), from, to);
-    }
-
-    /// The entries from one id down to another, both inclusive.
-    public StreamEntries entriesBackward(StreamId from, StreamId to) {
-        return entries.openBackward(tree, root(), from, to);
-    }
-
-    /// The id of the last entry; 0-0 if there is none.
-    public StreamId lastEntry() {
-        return changedEntries
-                        .openBackward(tree, root(), StreamId.MAX, StreamId.MIN)
-                        .next()
-                ? changedEntries.id()
-                : StreamId.MIN;
-    }
-
-    /// An id as text, valid until the next call.
-    public Slice text(StreamId id) {
-        return idText.of(id.ms(), id.seq());
-    }
-
-    /// The limits for the size of chunks.
-    public EncodingConfig limits() {
-        return access.encodings();
-    }
-
-    /// The time of the command, or the current time during replay. Used for the times at which consumers were last
-    /// seen.
-    public long nowMs() {
-        return access.nowMs() == ExpiryTime.BEFORE_ALL ? access.clockMs() : access.nowMs();
-    }
-
-    boolean isReplaying() {
-        return access.isReplaying();
-    }
-
-    /// Whether there is an entry with that id.
-    public boolean has(StreamId id) {
-        return changedEntries.open(tree, root(), id, id).next();
-    }
-
-    /// Like [#has(StreamId)], which must have been called first; no entry may have been searched or changed since.
-    /// Faster for ascending ids.
-    public boolean hasAlso(StreamId id) {
-        return changedEntries.seek(tree, root(), id);
-    }
-
-    /// The most work, in units of 100 ns, that wide entries add to the search for an id. A search walks over all
-    /// their fields. The stream must exist.
-    public long lookupSteps() {
-        return StreamRoot.widest(root()) / FIELDS_SKIPPED_IN_A_STEP;
-    }
-
-    /// Like [#lookupSteps()], for finding an entry and writing it to a reply.
-    public long replySteps() {
-        return (long) StreamRoot.widest(root()) / FIELDS_WRITTEN_IN_A_STEP
-                + StreamRoot.largest(root()) / BYTES_WRITTEN_IN_A_STEP;
-    }
-
     /// Creates an empty stream at the claimed key, which does not exist.
     public void create() {
-        table.create(key, KIND, StreamRoot.BYTES, Strings.NO_EXPIRY);
+        table.create(key, KIND, EMPTY_BYTES, Strings.NO_EXPIRY);
         record = table.find(key);
-        StreamRoot.create(root());
-        changes++;
-    }
-
-    /// Whether an entry with these names and values is small enough for a chunk.
-    ///
-    /// @param words as for [#append]
-    public static boolean isStorable(IntFunction<Slice> words, int from, int pairs) {
-        return entryBytes(textBytes(words, from, pairs), pairs) <= ENTRY_BYTES_MAX;
-    }
-
-    private static long textBytes(IntFunction<Slice> words, int from, int pairs) {
-        long bytes = 0;
-        for (int i = 0; i < 2 * pairs; i++) {
-            bytes += words.apply(from + i).length();
-        }
-        return bytes;
-    }
-
-    /// An upper limit for the size of an entry.
-    private static long entryBytes(long textBytes, int pairs) {
-        return textBytes + Listpack.ENTRY_OVERHEAD_MAX * (2L * pairs + ENTRY_NUMBERS);
-    }
-
-    /// Adds an entry at the end of the current stream, which must exist. The stream's last id must be smaller than
-    /// `id`, and the entry must be [storable][#isStorable].
-    ///
-    /// @param words returns the field names and values in alternation, starting at index `from`
-    public void append(StreamId id, IntFunction<Slice> words, int from, int pairs) {
-        long textBytes = textBytes(words, from, pairs);
-        if (!goToLastChunk() || isFull(textBytes, pairs) || (isReplaying() && needsOwnChunk(words, from, pairs))) {
-            addChunk(id, words, from, pairs);
-        } else {
-            appendToChunk(id, words, from, pairs);
-        }
-        countEntry(id, textBytes, pairs);
-    }
-
-    /// Like [#append], for an entry from a file. The stream keeps the chunks of that file, whatever limits are
-    /// configured. With other chunks, long field names that the entries share could be stored many times as often.
-    ///
-    /// @param shared null unless the entry is the first of its chunk
-    public void load(StreamId id, IntFunction<Slice> words, int pairs, @Nullable SharedNames shared) {
-        long textBytes = textBytes(words, 0, pairs);
-        if (shared != null) {
-            long bytes = StreamChunk.emptyBytes(shared.words(), 0, shared.count());
-            if (!fits(bytes, StreamChunk.MASTER_NUMBERS + (long) shared.count(), textBytes, pairs)) {
-                addChunk(id, words, 0, pairs);
-                countEntry(id, textBytes, pairs);
-                return;
-            }
-            StreamChunk.createEmpty(allocateChunk(id, bytes), shared.words(), 0, shared.count());
-            StreamRoot.noteEntry(root(), shared.count(), 0);
-        }
-        if (goToLastChunk() && fits(textBytes, pairs)) {
-            appendToChunk(id, words, 0, pairs);
-        } else {
-            addChunk(id, words, 0, pairs);
-        }
-        countEntry(id, textBytes, pairs);
-    }
-
-    private void countEntry(StreamId id, long textBytes, int pairs) {
-        changes++;
-        long root = root();
-        if (StreamRoot.length(root) == 0) {
-            StreamRoot.setId(root, StreamRoot.FIRST, id.ms(), id.seq());
-        }
-        StreamRoot.setLength(root, StreamRoot.length(root) + 1);
-        StreamRoot.noteEntry(root, pairs, textBytes);
-        StreamRoot.setAdded(root, incremented(StreamRoot.added(root)));
-        StreamRoot.setId(root, StreamRoot.LAST, id.ms(), id.seq());
-    }
-
-    /// Adds one to a counter that a client may have set to its maximum. XSETID cannot replay a negative one.
-    static long incremented(long counter) {
-        return counter == Long.MAX_VALUE ? counter : counter + 1;
-    }
-
-    private boolean isFull(long textBytes, int pairs) {
-        EncodingConfig limits = access.encodings();
-        long bytesMax = limits.streamNodeBytesMax();
-        long entriesMax = limits.streamNodeEntriesMax();
-        return (bytesMax > 0 && Listpack.bytes(chunk) + Math.max(textBytes, pairs) >= bytesMax)
-                || !fits(textBytes, pairs)
-                || (entriesMax > 0 && StreamChunk.live(chunk) + StreamChunk.deleted(chunk) >= entriesMax);
-    }
-
-    /// Whether an entry consists mostly of names that the chunk does not share, and a new chunk for them is worth it.
-    ///
-    /// A replay can begin its chunks at other entries than the original stream did. It would then store long names
-    /// in each entry, although the original shared them. Like the rule for ski rental (Karlin et al., "Competitive
-    /// snoopy caching"), two conditions keep the size within a small factor of that with any other chunks:
-    ///
-    /// - The new names have taken about [#REPEATED_NAMES_BYTES_MIN], so short ones cannot keep out long ones.
-    /// - The entries take twice as much as the shared names, which a later chunk may have to store again.
-    private boolean needsOwnChunk(IntFunction<Slice> words, int from, int pairs) {
-        if (StreamChunk.hasSameFields(chunk, words, from, pairs)) {
-            return false;
-        }
-        long ownBytes = StreamChunk.ownBytes(0, 0, words, from, pairs);
-        long namesBytes = ownBytes - StreamChunk.sameBytes(0, 0, words, from, pairs);
-        if (2 * namesBytes <= ownBytes) {
-            return false;
-        }
-        long repeats = (REPEATED_NAMES_BYTES_MIN + namesBytes / 2) / namesBytes;
-        // An element takes at least two bytes, so the entries in longer gaps outweigh the names.
-        return StreamChunk.repeatsNames(chunk, repeats, ownBytes / 2, words, from, pairs)
-                && Listpack.bytes(chunk) + namesBytes >= 3 * StreamChunk.sharedNamesBytes(chunk);
-    }
-
-    private boolean fits(long textBytes, int pairs) {
-        return fits(Listpack.bytes(chunk), Listpack.count(chunk), textBytes, pairs);
-    }
-
-    /// Whether an entry fits into a chunk of this size.
-    private static boolean fits(long chunkBytes, long chunkElements, long textBytes, int pairs) {
-        return chunkBytes + entryBytes(textBytes, pairs) <= CHUNK_BYTES_MAX
-                && chunkElements + 2L * pairs + ENTRY_NUMBERS <= CHUNK_ELEMENTS_MAX;
-    }
-
-    private void addChunk(StreamId id, IntFunction<Slice> words, int from, int pairs) {
-        chunk = allocateChunk(id, StreamChunk.bytes(words, from, pairs));
-        chunkMs = id.ms();
-        chunkSeq = id.seq();
-        StreamChunk.create(chunk, words, from, pairs);
-    }
-
-    /// Returns the address of a new chunk, which the caller must write.
-    private long allocateChunk(StreamId id, long bytes) {
-        if (StreamRoot.chunks(root()) == StreamRoot.NO_CHUNK && bytes <= CHUNK_BYTES_MAX) {
-            resizeRecord(bytes);
-            StreamRoot.setChunkId(root(), id.ms(), id.seq());
-            StreamRoot.setChunks(root(), StreamRoot.CHUNK_BEHIND);
-            return StreamRoot.chunkBehind(root());
-        }
-        if (StreamRoot.chunks(root()) == StreamRoot.CHUNK_BEHIND) {
-            moveChunkOut();
-        }
-        long added = cache.allocate(bytes);
-        StreamRoot.setChunks(root(), tree.insert(StreamRoot.chunks(root()), id.ms(), id.seq(), added));
-        return added;
-    }
-
-    /// Moves the chunk in the key's record to a block of its own.
-    private void moveChunkOut() {
-        long behind = StreamRoot.chunkBehind(root());
-        long block = StreamMemory.copyBlock(cache, behind, StreamChunk.blockBytes(behind));
-        StreamRoot.setChunks(root(), tree.insert(0, StreamRoot.chunkMs(root()), StreamRoot.chunkSeq(root()), block));
-        resizeRecord(0);
-    }
-
-    private void resizeRecord(long bytesBehind) {
-        record = table.resize(record, StreamRoot.BYTES + bytesBehind, false);
-    }
-
-    private void appendToChunk(StreamId id, IntFunction<Slice> words, int from, int pairs) {
-        long ms = id.ms() - chunkMs;
-        long seq = id.seq() - chunkSeq;
-        boolean isSame = StreamChunk.hasSameFields(chunk, words, from, pairs);
-        long live = StreamChunk.live(chunk) + 1;
-        long deleted = StreamChunk.deleted(chunk);
-        long entryBytes = isSame
-                ? StreamChunk.sameBytes(ms, seq, words, from, pairs)
-                : StreamChunk.ownBytes(ms, seq, words, from, pairs);
-        resizeChunk(StreamChunk.blockBytes(chunk, live + deleted) + entryBytes);
-        StreamChunk.setCounts(chunk, live, deleted);
-        if (isSame) {
-            StreamChunk.appendSame(chunk, ms, seq, words, from, pairs);
-        } else {
-            StreamChunk.appendOwn(chunk, ms, seq, words, from, pairs);
-        }
-    }
-
-    /// Goes to the last chunk; returns whether there is one.
-    private boolean goToLastChunk() {
-        return StreamRoot.hasTree(root()) ? goTo(tree.last(StreamRoot.chunks(root()), cursor)) : goToChunkBehind();
-    }
-
-    private boolean goToFirstChunk() {
-        return StreamRoot.hasTree(root()) ? goTo(cursor.first(StreamRoot.chunks(root()))) : goToChunkBehind();
-    }
-
-    private boolean goTo(boolean found) {
-        if (found) {
-            chunk = cursor.item();
-            chunkMs = cursor.first();
-            chunkSeq = cursor.second();
-        }
-        return found;
-    }
-
-    private boolean goToChunkBehind() {
-        if (StreamRoot.chunks(root()) == StreamRoot.NO_CHUNK) {
-            return false;
-        }
-        chunk = StreamRoot.chunkBehind(root());
-        chunkMs = StreamRoot.chunkMs(root());
-        chunkSeq = StreamRoot.chunkSeq(root());
-        return true;
-    }
-
-    /// Changes the size of the chunk's block and keeps its content, as far as it fits.
-    private void resizeChunk(long bytes) {
-        if (!StreamRoot.hasTree(root())) {
-            resizeRecord(bytes);
-            chunk = StreamRoot.chunkBehind(root());
-            return;
-        }
-        long resized = StreamMemory.resize(cache, chunk, StreamChunk.blockBytes(chunk), bytes);
-        if (resized != chunk) {
-            tree.replaceItem(StreamRoot.chunks(root()), chunkMs, chunkSeq, chunk, resized);
-            chunk = resized;
-        }
-    }
-
-    /// Called after entries of the chunk were marked as deleted: removes the chunk if all of its entries are.
-    private void deletedInChunk(long count) {
-        StreamRoot.setLength(root(), StreamRoot.length(root()) - count);
-        long live = StreamChunk.live(chunk) - count;
-        if (live == 0) {
-            removeChunk();
-            return;
-        }
-        StreamChunk.setCounts(chunk, live, StreamChunk.deleted(chunk) + count);
-        if (isReplaying() && 4 * StreamChunk.unusedBytes(chunk) >= Listpack.bytes(chunk)) {
-            rebuildChunk();
-        }
-    }
-
-    /// A replay can divide the entries into other chunks than the original stream had. A deleted entry that was freed
-    /// there with its chunk must not stay here. Other streams keep their deleted entries, so that approximate
-    /// trimming removes the same entries as in Redis.
-    ///
-    /// The remaining entries are added anew. [#needsOwnChunk] may have let them store their names for the sake of
-    /// shared names that are now unused, and that may take only a third of the chunk.
-    private void rebuildChunk() {
-        long bytes = StreamChunk.blockBytes(chunk);
-        long copy = StreamMemory.copyBlock(cache, chunk, bytes);
-        var remaining = changedEntries.openChunk(copy, chunkMs, chunkSeq);
-        IntFunction<Slice> words = remaining::word;
-        var last = lastIdOfChunk();
-        removeChunk();
-        for (boolean isFirst = true; remaining.next(); isFirst = false) {
-            int pairs = remaining.fields();
-            if (isFirst || !fits(textBytes(words, 0, pairs), pairs) || needsOwnChunk(words, 0, pairs)) {
-                addChunk(remaining.id(), words, 0, pairs);
-            } else {
-                appendToChunk(remaining.id(), words, 0, pairs);
-            }
-        }
-        appendPlaceholders(StreamChunk.placeholders(copy), last);
-        cache.free(copy, bytes);
-    }
-
-    private void appendPlaceholders(long count, StreamId id) {
-        long ms = id.ms() - chunkMs;
-        long seq = id.seq() - chunkSeq;
-        long live = StreamChunk.live(chunk);
-        resizeChunk(StreamChunk.blockBytes(chunk, live + count) + count * StreamChunk.placeholderBytes(ms, seq));
-        StreamChunk.setCounts(chunk, live, count);
-        for (int i = 0; i < count; i++) {
-            StreamChunk.appendPlaceholder(chunk, ms, seq);
-        }
-    }
-
-    private void removeChunk() {
-        if (StreamRoot.hasTree(root())) {
-            cache.free(chunk, StreamChunk.blockBytes(chunk));
-            StreamRoot.setChunks(
-                    root(), tree.remove(StreamRoot.chunks(root()), chunkMs, chunkSeq, CountedTree.NO_ITEM));
-        } else {
-            StreamRoot.setChunks(root(), StreamRoot.NO_CHUNK);
-            resizeRecord(0);
-        }
-    }
-
-    /// Deletes an entry of the current stream, which must exist; returns whether there was such an entry.
-    public boolean delete(StreamId id) {
-        if (!changedEntries.open(tree, root(), id, id).next()) {
-            return false;
-        }
-        changes++;
-        chunk = changedEntries.chunk();
-        chunkMs = changedEntries.chunkMs();
-        chunkSeq = changedEntries.chunkSeq();
-        StreamChunk.delete(chunk, changedEntries.entry());
-        deletedInChunk(1);
-        if (id.isAfter(StreamRoot.id(root(), StreamRoot.DELETED))) {
-            StreamRoot.setId(root(), StreamRoot.DELETED, id.ms(), id.seq());
-        }
-        if (id.equals(StreamRoot.id(root(), StreamRoot.FIRST))) {
-            findFirst();
-        }
-        return true;
-    }
-
-    private void findFirst() {
-        boolean is = changedEntries.openAll(root()).next();
-        StreamRoot.setId(root(), StreamRoot.FIRST, is ? changedEntries.ms() : 0, is ? changedEntries.seq() : 0);
-    }
-
-    /// Trims the current stream, if it exists; returns how many entries were removed.
-    public long trim(StreamTrim trim) {
-        if (record == 0) {
-            return 0;
-        }
-        long removed =
-                trim.references() == StreamTrim.References.ACKNOWLEDGED ? trimAcknowledged(trim) : trimChunks(trim);
-        if (removed > 0) {
-            changes++;
-            findFirst();
-        }
-        return removed;
-    }
-
-    private long trimChunks(StreamTrim trim) {
-        long removed = 0;
-        boolean forgets = trim.references() == StreamTrim.References.DELETE;
-        while (isTooLong(trim, 0) && goToFirstChunk()) {
-            long live = StreamChunk.live(chunk);
-            if (trim.limit() > 0 && removed + live > trim.limit()) {
-                return removed;
-            }
-            if (!isWhole(trim, live)) {
-                long trimmed = trim.isApproximate() ? 0 : trimInChunk(trim, forgets);
-                removed += trimmed;
-                if (trimmed < live) {
-                    return removed;
-                }
-                continue; // after XSETID, a deleted entry can have a greater id than those of the next chunk
-            }
-            if (forgets) {
-                forgetChunk();
-            }
-            removeChunk();
-            StreamRoot.setLength(root(), StreamRoot.length(root()) - live);
-            removed += live;
-        }
-        return removed;
-    }
-
-    /// Whether the stream is still too long after this many entries were marked as deleted.
-    private boolean isTooLong(StreamTrim trim, long flagged) {
-        return trim.byId() || StreamRoot.length(root()) - flagged > trim.maxLength();
-    }
-
-    /// Whether all entries of the chunk must be removed.
-    private boolean isWhole(StreamTrim trim, long live) {
-        if (!trim.byId()) {
-            return StreamRoot.length(root()) - live >= trim.maxLength();
-        }
-        return lastIdOfChunk().isBefore(trim.minId());
-    }
-
-    /// The id of the chunk's last entry, which may be deleted.
-    private StreamId lastIdOfChunk() {
-        long ms = Listpack.next(StreamChunk.last(chunk));
-        return new StreamId(chunkMs + Listpack.number(ms), chunkSeq + Listpack.number(Listpack.next(ms)));
-    }
-
-    private long trimInChunk(StreamTrim trim, boolean forgets) {
-        long first = chunk;
-        long flagged = 0;
-        changedEntries.openAll(root());
-        while (changedEntries.next() && changedEntries.chunk() == first && isToGo(trim, flagged)) {
-            StreamChunk.delete(first, changedEntries.entry());
-            if (forgets) {
-                groups.forget(changedEntries.ms(), changedEntries.seq());
-            }
-            flagged++;
-        }
-        if (flagged > 0) {
-            deletedInChunk(flagged);
-        }
-        return flagged;
-    }
-
-    private boolean isToGo(StreamTrim trim, long flagged) {
-        return trim.byId() ? changedEntries.id().isBefore(trim.minId()) : isTooLong(trim, flagged);
-    }
-
-    private void forgetChunk() {
-        long first = chunk;
-        changedEntries.openAll(root());
-        while (changedEntries.next() && changedEntries.chunk() == first) {
-            groups.forget(changedEntries.ms(), changedEntries.seq());
-        }
-    }
-
-    /// Checks one entry after the other, and skips those that a group has not received or acknowledged yet.
-    private long trimAcknowledged(StreamTrim trim) {
-        var deletedBefore = StreamRoot.id(root(), StreamRoot.DELETED);
-        long removed = 0;
-        long surplus = StreamRoot.length(root()) - trim.maxLength();
-        var from = StreamId.MIN;
-        while ((trim.byId() || surplus > 0)
-                && (trim.limit() == 0 || removed < trim.limit())
-                && changedEntries.open(tree, root(), from, StreamId.MAX).next()) {
-            var id = changedEntries.id();
-            if (trim.byId() && !id.isBefore(trim.minId())) {
-                break;
-            }
-            if (!groups.isReferred(id)) {
-                delete(id);
-                removed++;
-                surplus--;
-            }
-            if (id.equals(StreamId.MAX)) {
-                break;
-            }
-            from = id.next();
-        }
-        StreamRoot.setId(root(), StreamRoot.DELETED, deletedBefore.ms(), deletedBefore.seq());
-        return removed;
-    }
-
-    /// Sets the metadata of the current stream.
-    ///
-    /// @param deleted lowered to `last` if it is greater, because XSETID could not restore that
-    public void set(StreamId last, long added, StreamId deleted) {
-        changes++;
-        StreamRoot.setId(root(), StreamRoot.LAST, last.ms(), last.seq());
-        StreamRoot.setAdded(root(), Math.max(added, StreamRoot.length(root()))); // RESTORE may pass any number
-        var lower = deleted.isAfter(last) ? last : deleted;
-        StreamRoot.setId(root(), StreamRoot.DELETED, lower.ms(), lower.seq());
-        groups.limitReads();
+        initialize();
     }
 
     /// Completes the changes of the current stream: reports them as one event. Does nothing if nothing was changed.
@@ -638,7 +77,38 @@ public final class Streams {
         access.tell(key, event);
     }
 
-    void noteChange() {
+    @Override
+    public boolean exists() {
+        return record != 0;
+    }
+
+    @Override
+    public EncodingConfig limits() {
+        return access.encodings();
+    }
+
+    @Override
+    public long nowMs() {
+        return access.nowMs() == ExpiryTime.BEFORE_ALL ? access.clockMs() : access.nowMs();
+    }
+
+    @Override
+    protected boolean isReplaying() {
+        return access.isReplaying();
+    }
+
+    @Override
+    protected long root() {
+        return KeyRecord.valueAddress(record);
+    }
+
+    @Override
+    protected void resizeValue(long bytes) {
+        record = table.resize(record, bytes, false);
+    }
+
+    @Override
+    protected void countChange() {
         changes++;
     }
 }

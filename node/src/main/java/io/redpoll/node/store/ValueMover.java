@@ -1,6 +1,8 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.memory.BlockMover;
 import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.store.stream.StreamMover;
 import io.redpoll.platform.bytes.Memory;
 import java.util.function.LongConsumer;
 

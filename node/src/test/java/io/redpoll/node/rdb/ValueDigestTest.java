@@ -3,7 +3,7 @@ package io.redpoll.node.rdb;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.redpoll.node.store.StreamId;
+import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Slice;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.node.config.EncodingConfig;
-import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Strings;
+import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.RespClient;

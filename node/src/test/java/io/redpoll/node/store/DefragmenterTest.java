@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.config.DefragConfig;
 import io.redpoll.node.config.EvictionPolicy;
 import io.redpoll.node.memory.Slab;
+import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Rotates;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.config.EncodingConfig;
+import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Seed;
 import java.util.ArrayList;

@@ -7,7 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.node.store.StreamTrim.References;
+import io.redpoll.node.store.stream.PendingEntries;
+import io.redpoll.node.store.stream.StreamConsumer;
+import io.redpoll.node.store.stream.StreamEntries;
+import io.redpoll.node.store.stream.StreamGroup;
+import io.redpoll.node.store.stream.StreamId;
+import io.redpoll.node.store.stream.StreamTrim;
+import io.redpoll.node.store.stream.StreamTrim.References;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Rotates;

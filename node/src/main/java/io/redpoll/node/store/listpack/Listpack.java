@@ -1,0 +1,479 @@
+package io.redpoll.node.store.listpack;
+
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Numbers;
+import io.redpoll.platform.bytes.Slice;
+
+/// A packed block: consecutive strings and whole numbers, which can be read in both directions.
+///
+/// The bytes are those of Redis's listpack (the format's description is listpack.md in its author's repository), so
+/// that small collections can be copied to and from its files unchanged:
+///
+/// ```
+/// header   4 bytes of the whole block · 2 entries, 65535 if there are more than that
+/// entry    encoding with the length or the number · the string's bytes · backwards: how many bytes this is so far
+/// end      1 byte, 255
+/// encoding 0vvvvvvv                 a number from 0 to 127
+///          10llllll                 a string of up to 63 bytes
+///          110vvvvv vvvvvvvv        a number of 13 bits
+///          1110llll llllllll        a string of up to 4095 bytes
+///          11110000 + 4 bytes       a string's length
+///          11110001 to 11110100     a number of 2, 3, 4, 8 bytes
+/// ```
+///
+/// In the methods below, an *entry* is the address of an entry; 0 means none. The caller owns the block. It must
+/// enlarge the block before an entry is added, and can shrink it after one was removed.
+public final class Listpack {
+    public static final int EMPTY_BYTES = 7;
+
+    /// The largest block, whatever the configured limits of encodings are.
+    ///
+    /// Any write may copy or unpack a block, on its event loop and without reserving memory.
+    public static final int BYTES_MAX = 512 << 10;
+
+    private static final int HEADER_BYTES = 6;
+    private static final int COUNT = 4;
+    private static final int COUNT_UNKNOWN = 65535;
+    private static final int END = 0xff;
+
+    /// The most bytes that an entry needs besides its text: encoding, length, and the length in reverse. A number needs
+    /// no more than this.
+    public static final int ENTRY_OVERHEAD_MAX = 10;
+
+    private static final int STRING_32 = 0xf0;
+    private static final int INT_16 = 0xf1;
+    private static final int INT_24 = 0xf2;
+    private static final int INT_32 = 0xf3;
+    private static final int INT_64 = 0xf4;
+
+    private Listpack() {}
+
+    /// Writes an empty block of [#EMPTY_BYTES].
+    public static void create(long listpack) {
+        Memory.putInt(listpack, EMPTY_BYTES);
+        Memory.putShort(listpack + COUNT, (short) 0);
+        Memory.putByte(listpack + HEADER_BYTES, (byte) END);
+    }
+
+    /// Size of the whole block in bytes.
+    public static int bytes(long listpack) {
+        return Memory.getInt(listpack);
+    }
+
+    public static int count(long listpack) {
+        int count = Memory.getShort(listpack + COUNT) & 0xffff;
+        if (count != COUNT_UNKNOWN) {
+            return count;
+        }
+        int counted = 0;
+        for (long entry = first(listpack); entry != 0; entry = next(entry)) {
+            counted++;
+        }
+        return counted;
+    }
+
+    public static boolean isEmpty(long listpack) {
+        return bytes(listpack) == EMPTY_BYTES;
+    }
+
+    /// The first entry, or 0.
+    public static long first(long listpack) {
+        return orNone(listpack + HEADER_BYTES);
+    }
+
+    /// The last entry, or 0.
+    public static long last(long listpack) {
+        return isEmpty(listpack) ? 0 : before(end(listpack));
+    }
+
+    /// The next entry, or 0 at the end.
+    public static long next(long entry) {
+        return orNone(entry + bytesOf(entry));
+    }
+
+    /// The previous entry, or 0 if there is none.
+    public static long previous(long listpack, long entry) {
+        return entry == listpack + HEADER_BYTES ? 0 : before(entry);
+    }
+
+    /// The address after the last entry.
+    public static long end(long listpack) {
+        return listpack + bytes(listpack) - 1;
+    }
+
+    /// The address of the first entry, or of the place for it if there is none yet.
+    public static long start(long listpack) {
+        return listpack + HEADER_BYTES;
+    }
+
+    /// The entry at an index, from 0 or, if negative, from the end; 0 if there is none.
+    public static long seek(long listpack, long index) {
+        long left = index;
+        if (index < 0) {
+            long entry = last(listpack);
+            while (entry != 0 && ++left < 0) {
+                entry = previous(listpack, entry);
+            }
+            return entry;
+        }
+        if (index >= count(listpack)) {
+            return 0;
+        }
+        if (index > count(listpack) / 2) {
+            return seek(listpack, index - count(listpack));
+        }
+        long entry = first(listpack);
+        while (entry != 0 && left-- > 0) {
+            entry = next(entry);
+        }
+        return entry;
+    }
+
+    /// Returns the address, or 0 if it points to the block's end marker.
+    public static long orNone(long address) {
+        return (Memory.getByte(address) & 0xff) == END ? 0 : address;
+    }
+
+    /// The entry that ends at an address.
+    private static long before(long entry) {
+        long at = entry - 1;
+        long body = 0;
+        int shift = 0;
+        while (true) {
+            int value = Memory.getByte(at);
+            body |= (long) (value & 127) << shift;
+            if (value >= 0) {
+                return at - body;
+            }
+            shift += 7;
+            at--;
+        }
+    }
+
+    /// Size of an entry in bytes, including the reverse length.
+    public static int bytesOf(long entry) {
+        int body = bodyBytes(entry);
+        return body + BackLength.bytes(body);
+    }
+
+    private static int bodyBytes(long entry) {
+        int encoding = Memory.getByte(entry) & 0xff;
+        if (encoding < 0x80) {
+            return 1;
+        }
+        if (encoding < 0xc0) {
+            return 1 + (encoding & 63);
+        }
+        if (encoding < 0xe0) {
+            return 2;
+        }
+        if (encoding < 0xf0) {
+            return 2 + (((encoding & 15) << 8) | (Memory.getByte(entry + 1) & 0xff));
+        }
+        return switch (encoding) {
+            case STRING_32 -> 5 + Memory.getInt(entry + 1);
+            case INT_16 -> 3;
+            case INT_24 -> 4;
+            case INT_32 -> 5;
+            case INT_64 -> 9;
+            default -> throw new AssertionError("no entry of a listpack begins with " + encoding);
+        };
+    }
+
+    public static boolean isNumber(long entry) {
+        int encoding = Memory.getByte(entry) & 0xff;
+        return encoding < 0x80 || (encoding >= 0xc0 && encoding < 0xe0) || encoding > STRING_32;
+    }
+
+    /// The number of an entry for which [#isNumber(long)] is true.
+    public static long number(long entry) {
+        int encoding = Memory.getByte(entry) & 0xff;
+        if (encoding < 0x80) {
+            return encoding;
+        }
+        return switch (encoding) {
+            case INT_16 -> Memory.getShort(entry + 1);
+            case INT_24 -> Memory.getInt(entry) >> 8;
+            case INT_32 -> Memory.getInt(entry + 1);
+            case INT_64 -> Memory.getLong(entry + 1);
+            default -> ((encoding << 27) >> 19) | (Memory.getByte(entry + 1) & 0xff);
+        };
+    }
+
+    /// The string of an entry that is not a number.
+    public static Slice string(long entry, Slice view) {
+        int encoding = Memory.getByte(entry) & 0xff;
+        if (encoding < 0xc0) {
+            return view.point(entry + 1, encoding & 63);
+        }
+        if (encoding < 0xf0) {
+            return view.point(entry + 2, ((encoding & 15) << 8) | (Memory.getByte(entry + 1) & 0xff));
+        }
+        return view.point(entry + 5, Memory.getInt(entry + 1));
+    }
+
+    /// The length of an entry as text.
+    static int length(long entry) {
+        if (isNumber(entry)) {
+            return Numbers.lengthOf(number(entry));
+        }
+        int encoding = Memory.getByte(entry) & 0xff;
+        if (encoding < 0xc0) {
+            return encoding & 63;
+        }
+        return encoding < 0xf0 ? ((encoding & 15) << 8) | (Memory.getByte(entry + 1) & 0xff) : Memory.getInt(entry + 1);
+    }
+
+    public static boolean equals(long entry, Slice value) {
+        if (isNumber(entry)) {
+            return value.isLong() && value.toLong() == number(entry);
+        }
+        int length = length(entry);
+        return length == value.length() && Memory.equal(entry + bodyBytes(entry) - length, value.address(), length);
+    }
+
+    /// The first entry that is equal to a value, checking every `step`-th entry; 0 if there is none.
+    public static long find(long from, Slice value, int step) {
+        boolean isLong = value.isLong();
+        long number = isLong ? value.toLong() : 0;
+        long entry = from;
+        while (entry != 0) {
+            if (isNumber(entry) ? isLong && number(entry) == number : !isLong && equals(entry, value)) {
+                return entry;
+            }
+            for (int i = 0; i < step && entry != 0; i++) {
+                entry = next(entry);
+            }
+        }
+        return 0;
+    }
+
+    /// The size of an entry with this value, in bytes.
+    public static int entryBytes(Slice value) {
+        int body = value.isLong() ? numberBytes(value.toLong()) : stringBytes(value.length());
+        return body + BackLength.bytes(body);
+    }
+
+    /// The size of an entry with this number, in bytes.
+    public static int entryBytes(long number) {
+        int body = numberBytes(number);
+        return body + BackLength.bytes(body);
+    }
+
+    private static int numberBytes(long number) {
+        if (number >= 0 && number < 128) {
+            return 1;
+        }
+        if (number >= -4096 && number < 4096) {
+            return 2;
+        }
+        if (number == (short) number) {
+            return 3;
+        }
+        if (number == (number << 40) >> 40) {
+            return 4;
+        }
+        return number == (int) number ? 5 : 9;
+    }
+
+    private static int stringBytes(int length) {
+        if (length < 64) {
+            return 1 + length;
+        }
+        return (length < 4096 ? 2 : 5) + length;
+    }
+
+    /// Whether a block of size `bytes` stays within [#BYTES_MAX] if `entries` entries with `textBytes` bytes of text in
+    /// total are added.
+    public static boolean mayGrow(long bytes, long textBytes, int entries) {
+        return bytes + textBytes + (long) ENTRY_OVERHEAD_MAX * entries <= BYTES_MAX;
+    }
+
+    /// Inserts a value before an entry, or at [#end(long)]. The block must have [#entryBytes(Slice)] free bytes.
+    public static void insert(long listpack, long at, Slice value) {
+        int bytes = entryBytes(value);
+        open(listpack, at, bytes);
+        write(at, value);
+        count(listpack, 1);
+    }
+
+    /// Like [#insert(long, long, Slice)], for a number.
+    public static void insert(long listpack, long at, long number) {
+        int bytes = entryBytes(number);
+        open(listpack, at, bytes);
+        writeNumber(at, number);
+        count(listpack, 1);
+    }
+
+    /// Replaces the value of an entry. If the new one is larger, the block must have free bytes for the difference.
+    public static void replace(long listpack, long entry, Slice value) {
+        resize(listpack, entry, entryBytes(value));
+        write(entry, value);
+    }
+
+    /// Like [#replace(long, long, Slice)], for a number.
+    public static void replace(long listpack, long entry, long number) {
+        resize(listpack, entry, entryBytes(number));
+        writeNumber(entry, number);
+    }
+
+    /// Removes entries, which must exist.
+    public static void remove(long listpack, long from, int count) {
+        long to = from;
+        for (int i = 0; i < count; i++) {
+            to += bytesOf(to);
+        }
+        long end = listpack + bytes(listpack);
+        Memory.move(to, from, end - to);
+        Memory.putInt(listpack, (int) (bytes(listpack) - (to - from)));
+        count(listpack, -count);
+    }
+
+    /// Inserts a value at the front without moving the others: there must be [#entryBytes(Slice)] free bytes before the
+    /// block.
+    ///
+    /// @return the new start of the block, this many bytes earlier
+    public static long insertFirst(long listpack, Slice value) {
+        int bytes = entryBytes(value);
+        int bytesBefore = bytes(listpack);
+        short count = Memory.getShort(listpack + COUNT);
+        long moved = listpack - bytes;
+        Memory.putInt(moved, bytesBefore + bytes);
+        Memory.putShort(moved + COUNT, count);
+        write(start(moved), value);
+        count(moved, 1);
+        return moved;
+    }
+
+    /// Removes `count` entries from the front without moving the others. These entries must exist.
+    ///
+    /// @return the new start of the block
+    public static long removeFirst(long listpack, int count) {
+        int bytesBefore = bytes(listpack);
+        short countBefore = Memory.getShort(listpack + COUNT);
+        long first = start(listpack);
+        for (int i = 0; i < count; i++) {
+            first += bytesOf(first);
+        }
+        long moved = first - HEADER_BYTES;
+        Memory.putInt(moved, (int) (bytesBefore - (moved - listpack)));
+        Memory.putShort(moved + COUNT, countBefore);
+        count(moved, -count);
+        return moved;
+    }
+
+    /// The size of a new block that holds this entry and all later ones.
+    public static int bytesFrom(long listpack, long entry) {
+        return (int) (listpack + bytes(listpack) - entry) + HEADER_BYTES;
+    }
+
+    /// Moves this entry and all later ones to a new block, whose size must be [#bytesFrom(long, long)].
+    public static void split(long listpack, long from, long target) {
+        int kept = 0;
+        for (long entry = start(listpack); entry != from; entry += bytesOf(entry)) {
+            kept++;
+        }
+        int moved = count(listpack) - kept;
+        int bytes = bytesFrom(listpack, from);
+        Memory.copy(from, start(target), bytes - HEADER_BYTES);
+        Memory.putInt(target, bytes);
+        putCount(target, moved);
+        Memory.putByte(from, (byte) END);
+        Memory.putInt(listpack, (int) (from + 1 - listpack));
+        putCount(listpack, kept);
+    }
+
+    /// Appends all entries of another block. This one must have enough free bytes.
+    public static void append(long listpack, long other) {
+        int count = count(listpack) + count(other);
+        Memory.copy(start(other), end(listpack), bytes(other) - HEADER_BYTES);
+        Memory.putInt(listpack, bytes(listpack) + bytes(other) - EMPTY_BYTES);
+        putCount(listpack, count);
+    }
+
+    private static void putCount(long listpack, int count) {
+        Memory.putShort(listpack + COUNT, (short) Math.min(count, COUNT_UNKNOWN));
+    }
+
+    private static void resize(long listpack, long entry, int bytes) {
+        int before = bytesOf(entry);
+        if (before != bytes) {
+            long end = listpack + bytes(listpack);
+            Memory.move(entry + before, entry + bytes, end - entry - before);
+            Memory.putInt(listpack, bytes(listpack) + bytes - before);
+        }
+    }
+
+    private static void open(long listpack, long at, int bytes) {
+        assert bytes(listpack) + (long) bytes <= Integer.MAX_VALUE : "a packed block becomes too long";
+        long end = listpack + bytes(listpack);
+        Memory.move(at, at + bytes, end - at);
+        Memory.putInt(listpack, bytes(listpack) + bytes);
+    }
+
+    /// Adds `change` to the number of entries in the header. Once the header says "unknown" (65535), it is not changed
+    /// here.
+    private static void count(long listpack, int change) {
+        int count = Memory.getShort(listpack + COUNT) & 0xffff;
+        if (count != COUNT_UNKNOWN) {
+            count = Math.min(count + change, COUNT_UNKNOWN);
+            Memory.putShort(listpack + COUNT, (short) count);
+        }
+    }
+
+    private static void write(long at, Slice value) {
+        if (value.isLong()) {
+            writeNumber(at, value.toLong());
+            return;
+        }
+        int length = value.length();
+        long body = at;
+        if (length < 64) {
+            Memory.putByte(body++, (byte) (0x80 | length));
+        } else if (length < 4096) {
+            Memory.putByte(body++, (byte) (0xe0 | (length >>> 8)));
+            Memory.putByte(body++, (byte) length);
+        } else {
+            Memory.putByte(body, (byte) STRING_32);
+            Memory.putInt(body + 1, length);
+            body += 5;
+        }
+        Memory.copy(value.address(), body, length);
+        writeLength(body + length, (int) (body + length - at));
+    }
+
+    private static void writeNumber(long at, long number) {
+        int bytes = numberBytes(number);
+        switch (bytes) {
+            case 1 -> Memory.putByte(at, (byte) number);
+            case 2 -> {
+                Memory.putByte(at, (byte) (0xc0 | ((number >>> 8) & 31)));
+                Memory.putByte(at + 1, (byte) number);
+            }
+            case 3 -> {
+                Memory.putByte(at, (byte) INT_16);
+                Memory.putShort(at + 1, (short) number);
+            }
+            case 4 -> Memory.putInt(at, INT_24 | ((int) number << 8));
+            case 5 -> {
+                Memory.putByte(at, (byte) INT_32);
+                Memory.putInt(at + 1, (int) number);
+            }
+            default -> {
+                Memory.putByte(at, (byte) INT_64);
+                Memory.putLong(at + 1, number);
+            }
+        }
+        writeLength(at + bytes, bytes);
+    }
+
+    /// Writes the reverse length: seven bits in each byte, the lowest ones last. The highest bit of a byte says that
+    /// there is another one before it.
+    private static void writeLength(long at, int body) {
+        int bytes = BackLength.bytes(body);
+        for (int i = 0; i < bytes; i++) {
+            int part = (body >>> (7 * (bytes - 1 - i))) & 127;
+            Memory.putByte(at + i, (byte) (i == 0 ? part : part | 128));
+        }
+    }
+}

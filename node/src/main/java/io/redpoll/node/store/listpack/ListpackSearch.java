@@ -1,0 +1,69 @@
+package io.redpoll.node.store.listpack;
+
+import io.redpoll.platform.bytes.Slice;
+import java.util.BitSet;
+
+/// Finds fields or members in the listpack of one value. Used by one thread.
+///
+/// A search for a missing name reads the whole listpack, so adding many names would take quadratic time. After a few
+/// such searches, a Bloom filter of the names answers most of the others.
+public final class ListpackSearch {
+    /// Building the filter hashes all names, so a command with fewer misses does without it.
+    private static final int MISSES_MIN = 4;
+
+    /// A shorter listpack is always searched directly.
+    private static final int NAMES_MIN = 16;
+
+    private static final int HASH_BITS = 16;
+
+    private final int step;
+    private final ListpackText text = new ListpackText();
+    private final BitSet filter = new BitSet();
+    private int misses;
+    private boolean hasFilter;
+
+    /// @param step the number of entries for each name: 2 if a value or a score follows it, otherwise 1
+    public ListpackSearch(int step) {
+        this.step = step;
+    }
+
+    /// Must be called before another value is searched, or one that another command may have changed.
+    public void reset() {
+        misses = 0;
+        hasFilter = false;
+    }
+
+    /// Must be called for each name that is inserted.
+    public void added(Slice name) {
+        if (hasFilter) {
+            filter.set(bit(name));
+        }
+    }
+
+    /// The entry of a name, or 0.
+    public long find(long listpack, Slice name) {
+        if (hasFilter && !filter.get(bit(name))) {
+            return 0;
+        }
+        long entry = Listpack.find(Listpack.first(listpack), name, step);
+        if (entry == 0 && !hasFilter && ++misses >= MISSES_MIN && Listpack.count(listpack) >= NAMES_MIN * step) {
+            buildFilter(listpack);
+        }
+        return entry;
+    }
+
+    private void buildFilter(long listpack) {
+        filter.clear();
+        int index = 0;
+        for (long entry = Listpack.first(listpack); entry != 0; entry = Listpack.next(entry)) {
+            if (index++ % step == 0) {
+                filter.set(bit(text.of(entry)));
+            }
+        }
+        hasFilter = true;
+    }
+
+    private static int bit(Slice name) {
+        return name.hashCode() >>> (Integer.SIZE - HASH_BITS);
+    }
+}

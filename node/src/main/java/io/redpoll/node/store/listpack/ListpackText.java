@@ -1,0 +1,22 @@
+package io.redpoll.node.store.listpack;
+
+import io.redpoll.platform.bytes.Numbers;
+import io.redpoll.platform.bytes.Slice;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+
+/// Converts listpack entries to text, one at a time, including entries that are stored as numbers.
+public final class ListpackText {
+    private final MemorySegment digits = Arena.ofAuto().allocate(Numbers.LONG_LENGTH_MAX);
+    private final Slice view = new Slice();
+
+    /// The entry's text, valid until the next call or until the listpack changes.
+    public Slice of(long entry) {
+        return Listpack.isNumber(entry) ? number(Listpack.number(entry)) : Listpack.string(entry, view);
+    }
+
+    /// A number's text, valid until the next call.
+    public Slice number(long number) {
+        return view.point(digits.address(), Numbers.write(digits.address(), number));
+    }
+}

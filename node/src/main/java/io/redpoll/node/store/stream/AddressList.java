@@ -1,0 +1,241 @@
+package io.redpoll.node.store.stream;
+
+import io.redpoll.node.memory.BlockMover;
+import io.redpoll.node.memory.SizeClass;
+import io.redpoll.node.memory.SlabCache;
+import io.redpoll.platform.bytes.Memory;
+
+/// An off-heap list of the addresses of blocks. A short list is one array. A long one is divided into pages, so that an
+/// insertion or a removal moves few addresses.
+///
+/// ```
+/// array  0  int   values
+///        4  int   values that there is room for
+///        8        the values, 8 bytes each
+/// paged  0  int   blocks
+///        4  int   0
+///        8  long  an array of the pages, which are arrays and never empty
+///       16  long  an array with the index of each page's first block
+/// ```
+///
+/// An empty list is 0 and needs no memory. Methods that change a list return its new address. The caller owns the
+/// blocks.
+final class AddressList {
+    private static final int PAGE_BLOCKS_MAX = 1024;
+    private static final int HEADER_BYTES = 8;
+    private static final int CAPACITY = 4;
+    private static final int PAGES = 8;
+    private static final int STARTS = 16;
+    private static final int PAGED_BYTES = 24;
+
+    private AddressList() {}
+
+    static int count(long list) {
+        return list == 0 ? 0 : Memory.getInt(list);
+    }
+
+    static long at(long list, int index) {
+        return Memory.getLong(place(list, index));
+    }
+
+    /// Inserts a block at an index from 0 to [#count(long)].
+    static long insert(SlabCache cache, long list, int index, long block) {
+        if (!isPaged(list) && count(list) < PAGE_BLOCKS_MAX) {
+            return insertValue(cache, list, index, block);
+        }
+        long paged = isPaged(list) ? list : createPaged(cache, list);
+        int page = pageOf(paged, index);
+        if (count(page(paged, page)) == PAGE_BLOCKS_MAX) {
+            split(cache, paged, page);
+            page = pageOf(paged, index);
+        }
+        setPage(paged, page, insertValue(cache, page(paged, page), index - start(paged, page), block));
+        addToCounts(paged, page, 1);
+        return paged;
+    }
+
+    /// Removes the block at an index, without freeing it.
+    static long remove(SlabCache cache, long list, int index) {
+        if (count(list) == 1) {
+            free(cache, list);
+            return 0;
+        }
+        if (!isPaged(list)) {
+            removeValue(list, index);
+            return list;
+        }
+        int page = pageOf(list, index);
+        long array = page(list, page);
+        removeValue(array, index - start(list, page));
+        addToCounts(list, page, -1);
+        if (count(array) == 0) {
+            free(cache, array);
+            removeValue(pages(list), page);
+            removeValue(starts(list), page);
+        }
+        return list;
+    }
+
+    /// Moves a list without its pages and blocks, if it is in a region that is being emptied.
+    static long move(BlockMover mover, long list) {
+        if (!isPaged(list)) {
+            return list == 0 ? 0 : mover.move(list, bytes(list));
+        }
+        Memory.putLong(list + PAGES, move(mover, pages(list)));
+        Memory.putLong(list + STARTS, move(mover, starts(list)));
+        return mover.move(list, PAGED_BYTES);
+    }
+
+    /// Like [#move(BlockMover, long)], for the block at an index and its page. Returns the address of the block.
+    static long moveBlock(BlockMover mover, long list, int index, long blockBytes) {
+        if (isPaged(list)) {
+            int page = pageOf(list, index);
+            setPage(list, page, move(mover, page(list, page)));
+        }
+        long moved = mover.move(at(list, index), blockBytes);
+        Memory.putLong(place(list, index), moved);
+        return moved;
+    }
+
+    /// The size of a list, without its blocks.
+    static long bytes(long list) {
+        if (!isPaged(list)) {
+            return list == 0 ? 0 : SizeClass.round(arrayBytes(capacity(list)));
+        }
+        long bytes = SizeClass.round(PAGED_BYTES) + bytes(pages(list)) + bytes(starts(list));
+        for (int page = 0; page < count(pages(list)); page++) {
+            bytes += bytes(page(list, page));
+        }
+        return bytes;
+    }
+
+    /// Frees a list, but not its blocks.
+    static void free(SlabCache cache, long list) {
+        if (isPaged(list)) {
+            for (int page = 0; page < count(pages(list)); page++) {
+                free(cache, page(list, page));
+            }
+            free(cache, pages(list));
+            free(cache, starts(list));
+            cache.free(list, PAGED_BYTES);
+        } else if (list != 0) {
+            cache.free(list, arrayBytes(capacity(list)));
+        }
+    }
+
+    private static long place(long list, int index) {
+        if (!isPaged(list)) {
+            return value(list, index);
+        }
+        int page = pageOf(list, index);
+        return value(page(list, page), index - start(list, page));
+    }
+
+    private static boolean isPaged(long list) {
+        return list != 0 && capacity(list) == 0;
+    }
+
+    private static long createPaged(SlabCache cache, long firstPage) {
+        long paged = cache.allocate(PAGED_BYTES);
+        Memory.putInt(paged, count(firstPage));
+        Memory.putInt(paged + CAPACITY, 0);
+        Memory.putLong(paged + PAGES, insertValue(cache, 0, 0, firstPage));
+        Memory.putLong(paged + STARTS, insertValue(cache, 0, 0, 0));
+        return paged;
+    }
+
+    private static long pages(long paged) {
+        return Memory.getLong(paged + PAGES);
+    }
+
+    private static long starts(long paged) {
+        return Memory.getLong(paged + STARTS);
+    }
+
+    private static long page(long paged, int page) {
+        return Memory.getLong(value(pages(paged), page));
+    }
+
+    private static void setPage(long paged, int page, long array) {
+        Memory.putLong(value(pages(paged), page), array);
+    }
+
+    private static int start(long paged, int page) {
+        return (int) Memory.getLong(value(starts(paged), page));
+    }
+
+    /// The number of the last page that starts at or before an index.
+    private static int pageOf(long paged, int index) {
+        int low = 0;
+        int high = count(pages(paged)) - 1;
+        while (low < high) {
+            int middle = (low + high + 1) >>> 1;
+            if (start(paged, middle) <= index) {
+                low = middle;
+            } else {
+                high = middle - 1;
+            }
+        }
+        return low;
+    }
+
+    private static void addToCounts(long paged, int changedPage, int change) {
+        Memory.putInt(paged, count(paged) + change);
+        long starts = starts(paged);
+        long end = value(starts, count(starts));
+        for (long start = value(starts, changedPage + 1); start < end; start += Long.BYTES) {
+            Memory.putLong(start, Memory.getLong(start) + change);
+        }
+    }
+
+    private static void split(SlabCache cache, long paged, int page) {
+        long full = page(paged, page);
+        int half = PAGE_BLOCKS_MAX / 2;
+        setPage(paged, page, copy(cache, full, 0, half, half));
+        Memory.putLong(paged + PAGES, insertValue(cache, pages(paged), page + 1, copy(cache, full, half, half, half)));
+        Memory.putLong(paged + STARTS, insertValue(cache, starts(paged), page + 1, start(paged, page) + (long) half));
+        free(cache, full);
+    }
+
+    /// The address of a value in an array.
+    private static long value(long array, int index) {
+        return array + arrayBytes(index);
+    }
+
+    private static long arrayBytes(int capacity) {
+        return HEADER_BYTES + (long) Long.BYTES * capacity;
+    }
+
+    private static int capacity(long array) {
+        return array == 0 ? 0 : Memory.getInt(array + CAPACITY);
+    }
+
+    private static long insertValue(SlabCache cache, long array, int index, long value) {
+        int count = count(array);
+        long grown = array;
+        if (count == capacity(array)) {
+            grown = copy(cache, array, 0, count, Math.max(1, count + Math.ceilDiv(count, 2)));
+            free(cache, array);
+        }
+        Memory.move(value(grown, index), value(grown, index + 1), (long) Long.BYTES * (count - index));
+        Memory.putLong(value(grown, index), value);
+        Memory.putInt(grown, count + 1);
+        return grown;
+    }
+
+    private static void removeValue(long array, int index) {
+        int count = count(array) - 1;
+        Memory.move(value(array, index + 1), value(array, index), (long) Long.BYTES * (count - index));
+        Memory.putInt(array, count);
+    }
+
+    private static long copy(SlabCache cache, long array, int from, int count, int capacity) {
+        long copy = cache.allocate(arrayBytes(capacity));
+        Memory.putInt(copy, count);
+        Memory.putInt(copy + CAPACITY, capacity);
+        if (count > 0) {
+            Memory.copy(value(array, from), value(copy, 0), (long) Long.BYTES * count);
+        }
+        return copy;
+    }
+}

@@ -1,0 +1,9 @@
+package io.redpoll.node.store.stream;
+
+import io.redpoll.platform.bytes.Slice;
+import java.util.function.IntFunction;
+
+/// The field names of a chunk's master entry.
+///
+/// @param words has the names at its even indexes
+public record SharedNames(IntFunction<Slice> words, int count) {}

@@ -1,0 +1,119 @@
+package io.redpoll.node.store.stream;
+
+import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.store.tree.CountedTree;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
+import org.jspecify.annotations.Nullable;
+
+/// A read-only view of one consumer group of a stream. Its fields in [NamedBlocks]:
+///
+/// ```
+/// 8   id    of the last entry that was delivered
+/// 24  long  how many entries were read; −1 if unknown
+/// 32  long  pending entries: the root of a [CountedTree] from ids to records of [PendingEntries]
+/// 40  long  consumers: [NamedBlocks] of [StreamConsumer], or 0
+/// 48  long  no pending entry was delivered before this time, except for deleted ones; in milliseconds since 1970
+/// ```
+public final class StreamGroup {
+    /// The number of entries that were read is unknown.
+    public static final long UNKNOWN = -1;
+
+    static final int FIELD_BYTES = 48;
+    static final int PENDING = 32;
+    static final int CONSUMERS = 40;
+    static final int DELIVERED_FROM = 48;
+
+    private static final int LAST = 8;
+    private static final int READ = 24;
+
+    private final Slice name = new Slice();
+    private final PendingEntries pending = new PendingEntries();
+    private final StreamConsumer consumer = new StreamConsumer();
+    private long block;
+
+    static long create(SlabCache cache, Slice name, StreamId last, long read) {
+        long block = NamedBlocks.create(cache, FIELD_BYTES, name);
+        set(block, last.ms(), last.seq(), read);
+        Memory.putLong(block + PENDING, 0);
+        Memory.putLong(block + CONSUMERS, 0);
+        Memory.putLong(block + DELIVERED_FROM, Long.MAX_VALUE);
+        return block;
+    }
+
+    static void set(long block, long ms, long seq, long read) {
+        Memory.putLong(block + LAST, ms);
+        Memory.putLong(block + LAST + 8, seq);
+        Memory.putLong(block + READ, read);
+    }
+
+    StreamGroup point(long newBlock) {
+        block = newBlock;
+        return this;
+    }
+
+    long block() {
+        return block;
+    }
+
+    public Slice name() {
+        return NamedBlocks.name(block, name);
+    }
+
+    /// The last id that was delivered.
+    public StreamId last() {
+        return new StreamId(lastMs(), lastSeq());
+    }
+
+    long lastMs() {
+        return Memory.getLong(block + LAST);
+    }
+
+    long lastSeq() {
+        return Memory.getLong(block + LAST + 8);
+    }
+
+    /// How many entries were read, or [#UNKNOWN].
+    public long read() {
+        return Memory.getLong(block + READ);
+    }
+
+    /// A lower bound for the delivery times of the pending entries, in milliseconds since 1970. It ignores entries
+    /// that were deleted from the stream, and is [Long#MAX_VALUE] if no other entry is pending. The bound may be
+    /// too early, because acknowledging an entry does not change it.
+    public long deliveredFromMs() {
+        return Memory.getLong(block + DELIVERED_FROM);
+    }
+
+    public long pendingCount() {
+        return CountedTree.count(pendingRoot());
+    }
+
+    /// An iterator over all pending entries of the group. All calls return the same object.
+    public PendingEntries pending() {
+        return pending.openAll(pendingRoot());
+    }
+
+    public int consumers() {
+        return AddressList.count(consumerList());
+    }
+
+    /// The consumer at an index, in the order of the names. All calls return the same object.
+    public StreamConsumer consumer(int index) {
+        return consumer.point(AddressList.at(consumerList(), index));
+    }
+
+    /// Like [#consumer(int)]; null if there is none of that name.
+    public @Nullable StreamConsumer consumer(Slice wanted) {
+        long found = NamedBlocks.find(consumerList(), wanted);
+        return found == 0 ? null : consumer.point(found);
+    }
+
+    long pendingRoot() {
+        return Memory.getLong(block + PENDING);
+    }
+
+    long consumerList() {
+        return Memory.getLong(block + CONSUMERS);
+    }
+}

@@ -1,0 +1,174 @@
+package io.redpoll.node.store.stream;
+
+import io.redpoll.node.memory.SizeClass;
+import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.store.tree.CountedTree;
+import io.redpoll.node.store.tree.TreeCursor;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
+
+/// Frees and copies the parts of a stream that are stored outside its key's record.
+public final class StreamMemory {
+    /// How many groups and producers an estimate visits. A command may need one for each of its keys.
+    private static final int VISITED_MAX = 1000;
+
+    private StreamMemory() {}
+
+    /// About how many blocks there are to free. With too many groups or producers to visit, it is a high guess.
+    public static long pieces(long root) {
+        long pieces = StreamRoot.hasTree(root) ? CountedTree.count(StreamRoot.chunks(root)) : 0;
+        long groups = StreamRoot.groups(root);
+        long producers = StreamRoot.producers(root);
+        long owners = (long) AddressList.count(groups) + StreamProducers.count(producers);
+        if (owners > VISITED_MAX) {
+            return pieces + owners * VISITED_MAX;
+        }
+        for (int i = 0; i < AddressList.count(groups); i++) {
+            long group = AddressList.at(groups, i);
+            pieces += 1
+                    + CountedTree.count(pending(group))
+                    + AddressList.count(Memory.getLong(group + StreamGroup.CONSUMERS));
+        }
+        return pieces + StreamProducers.pieces(producers);
+    }
+
+    /// The total size of a stream in bytes.
+    public static long bytes(long root) {
+        long bytes = 0;
+        if (StreamRoot.hasTree(root)) {
+            long chunks = StreamRoot.chunks(root);
+            bytes += CountedTree.bytes(chunks);
+            var cursor = new TreeCursor();
+            for (boolean is = cursor.first(chunks); is; is = cursor.next()) {
+                bytes += SizeClass.round(StreamChunk.blockBytes(cursor.item()));
+            }
+        }
+        long groups = StreamRoot.groups(root);
+        for (int i = 0; i < AddressList.count(groups); i++) {
+            bytes += bytesOfGroup(AddressList.at(groups, i));
+        }
+        return bytes + AddressList.bytes(groups) + StreamProducers.bytes(StreamRoot.producers(root));
+    }
+
+    private static long bytesOfGroup(long group) {
+        long pending = pending(group);
+        long consumers = Memory.getLong(group + StreamGroup.CONSUMERS);
+        long bytes = SizeClass.round(NamedBlocks.bytes(group)) + AddressList.bytes(consumers);
+        bytes += CountedTree.bytes(pending) + CountedTree.count(pending) * SizeClass.round(PendingEntries.BYTES);
+        for (int i = 0; i < AddressList.count(consumers); i++) {
+            long consumer = AddressList.at(consumers, i);
+            bytes += SizeClass.round(NamedBlocks.bytes(consumer))
+                    + CountedTree.bytes(Memory.getLong(consumer + StreamConsumer.PENDING));
+        }
+        return bytes;
+    }
+
+    public static void free(SlabCache cache, long root) {
+        if (StreamRoot.hasTree(root)) {
+            long chunks = StreamRoot.chunks(root);
+            var cursor = new TreeCursor();
+            for (boolean is = cursor.first(chunks); is; is = cursor.next()) {
+                cache.free(cursor.item(), StreamChunk.blockBytes(cursor.item()));
+            }
+            CountedTree.free(cache, chunks);
+        }
+        long groups = StreamRoot.groups(root);
+        for (int i = 0; i < AddressList.count(groups); i++) {
+            freeGroup(cache, AddressList.at(groups, i));
+        }
+        AddressList.free(cache, groups);
+        StreamProducers.free(cache, StreamRoot.producers(root));
+    }
+
+    /// Frees a group with its consumers and their pending entries.
+    static void freeGroup(SlabCache cache, long group) {
+        var cursor = new TreeCursor();
+        for (boolean is = cursor.first(pending(group)); is; is = cursor.next()) {
+            cache.free(cursor.item(), PendingEntries.BYTES);
+        }
+        CountedTree.free(cache, pending(group));
+        long consumers = Memory.getLong(group + StreamGroup.CONSUMERS);
+        for (int i = 0; i < AddressList.count(consumers); i++) {
+            long consumer = AddressList.at(consumers, i);
+            CountedTree.free(cache, Memory.getLong(consumer + StreamConsumer.PENDING));
+            NamedBlocks.free(cache, consumer);
+        }
+        AddressList.free(cache, consumers);
+        NamedBlocks.free(cache, group);
+    }
+
+    private static long pending(long group) {
+        return Memory.getLong(group + StreamGroup.PENDING);
+    }
+
+    /// Completes a deep copy: after the bytes of a root were copied, duplicates everything that it points to.
+    public static void copy(SlabCache cache, long root) {
+        var tree = new CountedTree(cache, 16);
+        if (StreamRoot.hasTree(root)) {
+            StreamRoot.setChunks(root, copyChunks(cache, tree, StreamRoot.chunks(root)));
+        }
+        long groups = StreamRoot.groups(root);
+        long copied = 0;
+        var name = new Slice();
+        for (int i = 0; i < AddressList.count(groups); i++) {
+            long group = copyGroup(cache, tree, AddressList.at(groups, i));
+            copied = NamedBlocks.add(cache, copied, group, NamedBlocks.name(group, name));
+        }
+        StreamRoot.setGroups(root, copied);
+        StreamRoot.setProducers(root, StreamProducers.copy(cache, tree, StreamRoot.producers(root)));
+    }
+
+    private static long copyChunks(SlabCache cache, CountedTree tree, long chunks) {
+        long copied = 0;
+        var cursor = new TreeCursor();
+        for (boolean is = cursor.first(chunks); is; is = cursor.next()) {
+            long chunk = copyBlock(cache, cursor.item(), StreamChunk.blockBytes(cursor.item()));
+            copied = tree.insert(copied, cursor.first(), cursor.second(), chunk);
+        }
+        return copied;
+    }
+
+    private static long copyGroup(SlabCache cache, CountedTree tree, long group) {
+        long copy = copyBlock(cache, group, NamedBlocks.bytes(group));
+        long pending = 0;
+        long consumers = Memory.getLong(group + StreamGroup.CONSUMERS);
+        long copiedConsumers = 0;
+        var name = new Slice();
+        var cursor = new TreeCursor();
+        for (int i = 0; i < AddressList.count(consumers); i++) {
+            long before = AddressList.at(consumers, i);
+            long consumer = copyBlock(cache, before, NamedBlocks.bytes(before));
+            copiedConsumers = NamedBlocks.add(cache, copiedConsumers, consumer, NamedBlocks.name(consumer, name));
+            long own = 0;
+            for (boolean is = cursor.first(Memory.getLong(before + StreamConsumer.PENDING)); is; is = cursor.next()) {
+                long record = cursor.item();
+                long copied = PendingEntries.create(
+                        cache, consumer, PendingEntries.deliveredMs(record), PendingEntries.count(record));
+                own = tree.insert(own, cursor.first(), cursor.second(), copied);
+                pending = tree.insert(pending, cursor.first(), cursor.second(), copied);
+            }
+            Memory.putLong(consumer + StreamConsumer.PENDING, own);
+        }
+        Memory.putLong(copy + StreamGroup.PENDING, pending);
+        Memory.putLong(copy + StreamGroup.CONSUMERS, copiedConsumers);
+        return copy;
+    }
+
+    static long copyBlock(SlabCache cache, long block, long bytes) {
+        long copy = cache.allocate(bytes);
+        Memory.copy(block, copy, bytes);
+        return copy;
+    }
+
+    /// Changes the size of a block and keeps its content, as far as it fits. Returns the new block, or the same one if
+    /// the size does not change.
+    static long resize(SlabCache cache, long chunk, long before, long bytes) {
+        if (SizeClass.of(before) == SizeClass.of(bytes)) {
+            return chunk;
+        }
+        long resized = cache.allocate(bytes);
+        Memory.copy(chunk, resized, Math.min(before, bytes));
+        cache.free(chunk, before);
+        return resized;
+    }
+}

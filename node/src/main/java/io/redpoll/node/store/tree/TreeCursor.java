@@ -1,0 +1,101 @@
+package io.redpoll.node.store.tree;
+
+import io.redpoll.platform.bytes.Memory;
+
+/// A position in a [CountedTree]: one entry, or none.
+///
+/// Valid until the tree changes. Moves from leaf to leaf without using the inner nodes. Reused instead of allocated.
+public final class TreeCursor {
+    private long leaf;
+    private int index;
+    private long entry;
+    private int keyBytes;
+
+    /// Whether the cursor is at an entry. The methods that read the entry or step from it require this.
+    public boolean isAtEntry() {
+        return entry != 0;
+    }
+
+    /// The key, or its first half.
+    public long first() {
+        return Memory.getLong(entry);
+    }
+
+    /// The second half of a key of 16 bytes.
+    public long second() {
+        return Memory.getLong(entry + 8);
+    }
+
+    public long item() {
+        return Memory.getLong(entry + keyBytes);
+    }
+
+    /// Goes to the first entry of a tree.
+    ///
+    /// @return whether there is one
+    public boolean first(long root) {
+        if (root == 0) {
+            clear();
+            return false;
+        }
+        long node = root;
+        while (TreeNode.level(node) > 0) {
+            node = TreeNode.child(node, 0);
+        }
+        return forward(node, 0);
+    }
+
+    /// Goes to the next entry. After the last one, the cursor is at no entry and cannot go back.
+    ///
+    /// @return whether there is one
+    public boolean next() {
+        return isAtEntry() && forward(leaf, index + 1);
+    }
+
+    /// Goes to the previous entry. Before the first one, the cursor is at no entry and cannot go back.
+    ///
+    /// @return whether there is one
+    public boolean previous() {
+        return isAtEntry() && backward(leaf, index - 1);
+    }
+
+    /// Resets the cursor, so that it is not at any entry.
+    void clear() {
+        leaf = 0;
+        entry = 0;
+    }
+
+    /// Moves to an entry of a leaf, or to the first entry of the next leaf if the index is past the end of this one.
+    boolean forward(long leaf, int index) {
+        if (index < TreeNode.count(leaf)) {
+            return at(leaf, index);
+        }
+        long next = TreeNode.next(leaf);
+        if (next != 0) {
+            return at(next, 0);
+        }
+        clear();
+        return false;
+    }
+
+    /// Moves to an entry of a leaf, or to the last one of the previous leaf if the index is −1.
+    boolean backward(long leaf, int index) {
+        if (index >= 0) {
+            return at(leaf, index);
+        }
+        long previous = TreeNode.previous(leaf);
+        if (previous != 0) {
+            return at(previous, TreeNode.count(previous) - 1);
+        }
+        clear();
+        return false;
+    }
+
+    private boolean at(long leaf, int index) {
+        this.leaf = leaf;
+        this.index = index;
+        entry = TreeNode.entry(leaf, index);
+        keyBytes = TreeNode.keyBytes(leaf);
+        return true;
+    }
+}
