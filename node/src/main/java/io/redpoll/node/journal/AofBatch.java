@@ -22,7 +22,7 @@ final class AofBatch {
 
     /// The most bytes that are written in addition to one payload: SELECT, MULTI and EXEC, or an epoch annotation, plus
     /// a timestamp line.
-    private static final int AROUND_BYTES = 1200;
+    private static final int OVERHEAD_BYTES_MAX = 1200;
 
     private static final byte[] LINE_END = bytes("\r\n");
     private static final int NO_DB = -1;
@@ -35,7 +35,7 @@ final class AofBatch {
     private long start;
     private long epoch;
     private long second;
-    private long secondTold;
+    private long annotatedSecond;
     private int at = GAP_BYTES;
     private int db = NO_DB;
 
@@ -44,7 +44,7 @@ final class AofBatch {
 
     /// @param epoch the epoch of the record that precedes the batch's first record
     AofBatch(long epoch) {
-        var memory = arena.allocate(BYTES_MAX + AROUND_BYTES, 64);
+        var memory = arena.allocate(BYTES_MAX + OVERHEAD_BYTES_MAX, 64);
         buffer = memory.asByteBuffer();
         address = memory.address();
         this.epoch = epoch;
@@ -59,7 +59,7 @@ final class AofBatch {
         start = position;
         epoch = epochBefore;
         db = NO_DB;
-        secondTold = 0;
+        annotatedSecond = 0;
     }
 
     /// Sets the timestamp of the records that are added next, in seconds since 1970; 0 to write no timestamp lines.
@@ -69,10 +69,10 @@ final class AofBatch {
 
     /// Adds a timestamp line, unless the file already has one for this second.
     void addTime() {
-        if (second != secondTold && second != 0) {
+        if (second != annotatedSecond && second != 0) {
             put(bytes(Annotation.time(second)));
         }
-        secondTold = second;
+        annotatedSecond = second;
     }
 
     /// Adds a line that is not a record.
@@ -85,7 +85,7 @@ final class AofBatch {
     /// @return false if there is no room: call [#write] first
     boolean add(long frame, long position) {
         int length = Frame.length(frame);
-        if (large != null || (!isEmpty() && at + (long) length + AROUND_BYTES > BYTES_MAX)) {
+        if (large != null || (!isEmpty() && at + (long) length + OVERHEAD_BYTES_MAX > BYTES_MAX)) {
             return false;
         }
         if (isEmpty()) {

@@ -37,12 +37,12 @@ public final class AofCheck {
         try {
             manifest = Manifest.read(disk, config.path(), config.appendFile());
         } catch (JournalException damaged) {
-            return nothing(damaged.getMessage());
+            return unreadable(damaged.getMessage());
         }
         if (manifest.isEmpty()) {
-            return nothing(config.path() + " has no manifest that names a file: there is no log");
+            return unreadable(config.path() + " has no manifest that names a file: there is no log");
         }
-        var walk = new AofWalk(disk, config, manifest, AofWalk.visiting(sink));
+        var walk = new AofWalk(disk, config, manifest, AofWalk.visitorFor(sink));
         var problems = walk.warnings();
         try {
             walk.run();
@@ -64,7 +64,7 @@ public final class AofCheck {
                 List.copyOf(problems));
     }
 
-    private static Found nothing(@Nullable String problem) {
+    private static Found unreadable(@Nullable String problem) {
         return new Found(0, 0, 0, 0, false, 0, List.of(String.valueOf(problem)));
     }
 }

@@ -25,7 +25,7 @@ public final class AofEdits {
     /// @throws JournalException if nothing was accepted, because the files cannot be read as commands
     public static List<Path> accept(JournalConfig config, Disk disk, CommandSink base) throws IOException {
         var manifest = Manifest.readEdited(disk, config.path(), config.appendFile());
-        var walk = new AofWalk(disk, config, manifest, AofWalk.visiting(base)).acceptingChanges();
+        var walk = new AofWalk(disk, config, manifest, AofWalk.visitorFor(base)).acceptingChanges();
         walk.run();
         var accepted = new ArrayList<>(walk.changedFiles());
         for (var file : accepted) {

@@ -27,7 +27,7 @@ public final class AofLoader {
     public AofLoadResult load(CommandSink sink) throws IOException {
         var manifest = Manifest.read(disk, config.path(), config.appendFile());
         if (manifest.isEmpty()) {
-            requireNothing();
+            requireNoDataFiles();
             return new AofLoadResult(
                     false,
                     0,
@@ -40,7 +40,7 @@ public final class AofLoader {
                     List.of(),
                     new AofLoadResult.Files(manifest, 0, false));
         }
-        var walk = new AofWalk(disk, config, manifest, AofWalk.visiting(sink));
+        var walk = new AofWalk(disk, config, manifest, AofWalk.visitorFor(sink));
         walk.run();
         var foreignChange = walk.firstForeignChange();
         if (foreignChange != null && config.verify() == Verify.STRICT) {
@@ -77,7 +77,7 @@ public final class AofLoader {
                 walk.commands(),
                 truncatedBytes,
                 List.copyOf(warnings),
-                new AofLoadResult.Files(manifest, crc, !edited && walk.isOurs()));
+                new AofLoadResult.Files(manifest, crc, !edited && walk.hasOurAnnotations()));
     }
 
     private String repair(AofWalk.Torn torn) throws IOException {
@@ -93,7 +93,7 @@ public final class AofLoader {
 
     /// Refuses to start if there are data files but no manifest: the node would start empty, and the data would be
     /// lost.
-    void requireNothing() throws IOException {
+    void requireNoDataFiles() throws IOException {
         if (!disk.exists(config.path())) {
             return;
         }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// Cuts off the end of the log and saves it: records that a former master wrote and its successor never received.
 /// Used while no [AofWriter] runs.
 public final class AofRollback {
-    private static final CommandSink BASE_AS_IT_IS = new CommandSink() {
+    private static final CommandSink IGNORING_SINK = new CommandSink() {
         @Override
         public void command(int db, Slice[] arguments, int count) {}
 
@@ -37,7 +37,7 @@ public final class AofRollback {
     ///     before the increments, or because the files were edited and their positions are meaningless
     public @Nullable Path cut(long offset) throws IOException {
         var manifest = Manifest.read(disk, config.path(), config.appendFile());
-        var search = CutSearch.at(offset, BASE_AS_IT_IS);
+        var search = CutSearch.at(offset, IGNORING_SINK);
         var walk = new AofWalk(disk, config, manifest, search);
         walk.run();
         if (walk.torn() != null || walk.isEdited()) {

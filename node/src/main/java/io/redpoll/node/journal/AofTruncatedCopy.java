@@ -38,7 +38,7 @@ public final class AofTruncatedCopy {
     /// @throws JournalException if nothing was copied, because there is no such boundary, or because data before it
     ///     is damaged or edited
     public Made upTo(long offset) throws IOException {
-        var search = CutSearch.atAnyDamageBehind(offset, base);
+        var search = CutSearch.atIgnoringLaterDamage(offset, base);
         var walk = walk(search);
         if (search.place() == null && walk.position() != offset) {
             throw new JournalException(

@@ -60,7 +60,7 @@ public final class AofUpgrade {
 
     /// Copies the RDB file. The original stays, and the next snapshot replaces it.
     private Path copyRdb() throws IOException {
-        new AofLoader(config, disk).requireNothing();
+        new AofLoader(config, disk).requireNoDataFiles();
         disk.createDirectories(config.path());
         var to = config.path().resolve(rdb.getFileName());
         disk.delete(to);

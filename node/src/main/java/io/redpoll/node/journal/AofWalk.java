@@ -93,7 +93,7 @@ final class AofWalk {
     private long address;
     private long size;
     private boolean inBase;
-    private boolean ours;
+    private boolean hasOurAnnotations;
     private boolean complete;
     private boolean unannounced;
 
@@ -150,7 +150,7 @@ final class AofWalk {
                     "%s is named in the manifest, but missing. Restore it from a copy or from another node."
                             .formatted(path));
         }
-        ours = false;
+        hasOurAnnotations = false;
         complete = false;
         unannounced = false;
         isCopiedRdb = false;
@@ -183,7 +183,7 @@ final class AofWalk {
         isCopiedRdb = end == size && !file.name().startsWith(config.appendFile());
         var mark = RDB_MARK.matcher(text(0, Math.min(size, RDB_MARK_BYTES_MAX)));
         if (mark.find()) {
-            ours = true;
+            hasOurAnnotations = true;
             complete = true; // the end of the snapshot was found
             position = Long.parseLong(mark.group(1));
             lastEpoch = Math.max(lastEpoch, Long.parseLong(mark.group(2)));
@@ -226,7 +226,7 @@ final class AofWalk {
     private long record(RespCursor cursor, long at) throws IOException {
         long end = cursor.read(at);
         if (end < 0) {
-            return broken(cursor, at, at, end);
+            return handleBrokenRecord(cursor, at, at, end);
         }
         if (cursor.is("SELECT", 2)) {
             select(cursor, at);
@@ -235,7 +235,7 @@ final class AofWalk {
         } else {
             begins(at);
             command(cursor, at);
-            passes(end - at);
+            advancePosition(end - at);
         }
         return end;
     }
@@ -262,7 +262,7 @@ final class AofWalk {
         }
     }
 
-    private void passes(long payload) {
+    private void advancePosition(long payload) {
         if (!inBase) {
             position += Frame.sizeOf((int) payload);
         }
@@ -290,7 +290,7 @@ final class AofWalk {
             }
             long next = cursor.read(last);
             if (next < 0) {
-                return broken(cursor, at, last, next);
+                return handleBrokenRecord(cursor, at, last, next);
             }
             if (cursor.is("EXEC", 1)) {
                 deliver(cursor, at, first, last);
@@ -318,7 +318,7 @@ final class AofWalk {
         }
         visitor.transactionEnds();
         if (last > first) {
-            passes(last - first);
+            advancePosition(last - first);
         }
     }
 
@@ -326,14 +326,14 @@ final class AofWalk {
     ///
     /// @param at where the record begins
     /// @param command where the unreadable command of that record begins
-    private long broken(RespCursor cursor, long at, long command, long result) throws IOException {
+    private long handleBrokenRecord(RespCursor cursor, long at, long command, long result) throws IOException {
         if (result == RespCursor.INCOMPLETE) {
             return tear(at);
         }
         if (!inBase && endsInZeros(command)) {
             return tearZeros(at);
         }
-        throw corrupt(cursor.wrongAt(), "is not valid at this point of a command");
+        throw corrupt(cursor.errorAt(), "is not valid at this point of a command");
     }
 
     /// Whether the command is valid up to some byte, and the rest of the file is zeros. This happens if the file's new
@@ -369,7 +369,7 @@ final class AofWalk {
                 finish(at);
             }
         }
-        if (inBase && !ours && manifest.increments().isEmpty()) {
+        if (inBase && !hasOurAnnotations && manifest.increments().isEmpty()) {
             edit(0, "begins a file without annotations"); // by Redis 6: such a file stays in use until it is converted
         } else if (inBase) {
             throw corrupt(at, "begins an incomplete record, but a base file is never truncated");
@@ -427,12 +427,12 @@ final class AofWalk {
             return;
         }
         finish(size);
-        if (inBase && ours && !complete) {
+        if (inBase && hasOurAnnotations && !complete) {
             changed(size, "is the end of the base, which has no last line");
         }
-        if (!ours && isCopiedRdb) {
+        if (!hasOurAnnotations && isCopiedRdb) {
             distrustPositions(path + " is the copy of an RDB file, without annotations");
-        } else if (!ours && !unannounced && size > 0) {
+        } else if (!hasOurAnnotations && !unannounced && size > 0) {
             edit(0, "begins a file without annotations");
         }
     }
@@ -475,7 +475,7 @@ final class AofWalk {
             long second = Annotation.second(address + at, (int) (end - at));
             if (second >= 0) {
                 visitor.runAt(second);
-            } else if (ours || Annotation.resemblesOurs(text(at, end - at))) {
+            } else if (hasOurAnnotations || Annotation.resemblesOurs(text(at, end - at))) {
                 changed(at, "begins an annotation that cannot be read");
             }
             // A file of another server may have any other comment.
@@ -511,7 +511,7 @@ final class AofWalk {
             changed(at, "goes on at position " + offset + " where " + position + " was expected");
             position = offset;
         }
-        ours = true;
+        hasOurAnnotations = true;
         batch = line;
         hasRecords = false;
         crcBefore = crc;
@@ -531,7 +531,7 @@ final class AofWalk {
         long announced = line.number("bytes");
         if (end - bytesAt < announced) {
             changed(lineAt, "announces " + announced + " bytes, but " + (end - bytesAt) + " follow");
-        } else if (chained(bytesAt + announced).value() != crc) {
+        } else if (checksumUpTo(bytesAt + announced).value() != crc) {
             changed(lineAt, "begins a batch of " + announced + " bytes that do not match its checksum");
         } else if (end - bytesAt > announced) {
             unannounced = true;
@@ -543,7 +543,7 @@ final class AofWalk {
     }
 
     /// The checksum that the current batch would have if it ended at `end`.
-    private AnnotationChecksum chained(long end) {
+    private AnnotationChecksum checksumUpTo(long end) {
         long prefix = bytesAt - lineAt - Annotation.CRC_BYTES;
         return chain.after(crcBefore).add(address + lineAt, prefix).add(address + bytesAt, end - bytesAt);
     }
@@ -557,14 +557,14 @@ final class AofWalk {
     }
 
     private int cutCrc(long end) {
-        return chained(end).add(Annotation.cut(crc, position)).value();
+        return checksumUpTo(end).add(Annotation.cut(crc, position)).value();
     }
 
     private void cut(Annotation line, long at, long end) throws IOException {
         if (batch == null || line.number("offset") != position) {
             changed(at, "has a cut line, although no batch was cut off here");
         } else if (line.crc()
-                != (chained(at)
+                != (checksumUpTo(at)
                                 .add(address + at, end - at - Annotation.CRC_BYTES)
                                 .value()
                         & 0xffffffffL)) {
@@ -575,16 +575,16 @@ final class AofWalk {
     }
 
     private void history(Annotation line, long at) {
-        learn(line, at, line.number("offset") <= position);
+        addEpoch(line, at, line.number("offset") <= position);
     }
 
     private void epoch(Annotation line, long at) {
         begins(at);
-        learn(line, at, line.number("offset") == position);
-        passes(Long.BYTES + line.coordinator().getBytes(StandardCharsets.UTF_8).length);
+        addEpoch(line, at, line.number("offset") == position);
+        advancePosition(Long.BYTES + line.coordinator().getBytes(StandardCharsets.UTF_8).length);
     }
 
-    private void learn(Annotation line, long at, boolean inPlace) {
+    private void addEpoch(Annotation line, long at, boolean inPlace) {
         var start = new EpochTable.Start(line.number("epoch"), line.number("offset"), line.coordinator());
         lastEpoch = Math.max(lastEpoch, start.epoch());
         if (epochs.starts().contains(start)) {
@@ -608,7 +608,7 @@ final class AofWalk {
         if (line.number("offset") != position || length < 1 || length > Frame.PAYLOAD_BYTES_MAX) {
             changed(at, "has a noop line with a wrong position or length");
         } else {
-            passes(length);
+            advancePosition(length);
         }
     }
 
@@ -616,7 +616,7 @@ final class AofWalk {
         if (!inBase || at > 0 || line.number("offset") < 0) {
             throw corrupt(at, "has a base's first line in the wrong place");
         }
-        ours = true;
+        hasOurAnnotations = true;
         position = line.number("offset");
         lastEpoch = Math.max(lastEpoch, line.number("epoch"));
     }
@@ -725,8 +725,8 @@ final class AofWalk {
     }
 
     /// Whether the last file has annotations of ours, so that it can be continued.
-    boolean isOurs() {
-        return ours && !inBase;
+    boolean hasOurAnnotations() {
+        return hasOurAnnotations && !inBase;
     }
 
     /// The checksum that the next annotation of the last file continues.
@@ -736,11 +736,11 @@ final class AofWalk {
 
     /// The length that the file has if it is cut before the record at `at`. If the record is the first of its batch,
     /// the batch's annotation is removed, too.
-    long keepAt(long at) {
+    long lengthIfCutAt(long at) {
         return batch != null && !hasRecords ? lineAt : at;
     }
 
-    static Visitor visiting(CommandSink sink) {
+    static Visitor visitorFor(CommandSink sink) {
         return new Visitor() {
             @Override
             public void command(int db, Slice[] arguments, int count) {

@@ -183,7 +183,7 @@ public final class AofWriter implements AutoCloseable {
             current = files.reopenLast(loaded.files().crc());
             batch.beginFile(position, epochs.epoch());
         } else {
-            tellTime();
+            updateTimestamp();
             current = addIncrement();
         }
         baselineBytes = bytes();
@@ -354,7 +354,7 @@ public final class AofWriter implements AutoCloseable {
     private void run() {
         try {
             while (!isDone()) {
-                rest(work());
+                pause(work());
             }
             if (failure == null) {
                 sync();
@@ -408,7 +408,7 @@ public final class AofWriter implements AutoCloseable {
         if (reader.isLost() && !followReset()) {
             return false;
         }
-        tellTime();
+        updateTimestamp();
         boolean any = drain();
         syncIfDue();
         publish();
@@ -444,7 +444,7 @@ public final class AofWriter implements AutoCloseable {
         return true;
     }
 
-    private void tellTime() {
+    private void updateTimestamp() {
         batch.runAt(config.timestamps() ? clock.nowMs() / 1000 : 0);
     }
 
@@ -477,7 +477,7 @@ public final class AofWriter implements AutoCloseable {
             }
             int size = Frame.size(frame);
             if ((Frame.flags(frame) & Frame.EPOCH) != 0) {
-                learn(Frame.epochOf(frame, position));
+                addEpoch(Frame.epochOf(frame, position));
             }
             if (current != null && !batch.add(frame, position)) {
                 flush();
@@ -491,7 +491,7 @@ public final class AofWriter implements AutoCloseable {
         journal.file().writtenTo(position, generation);
     }
 
-    private void learn(EpochTable.Start start) {
+    private void addEpoch(EpochTable.Start start) {
         if (epochs.follows(start.epoch(), start.coordinator())) {
             epochs = epochs.with(start.epoch(), start.offset(), start.coordinator());
         }
@@ -673,7 +673,7 @@ public final class AofWriter implements AutoCloseable {
         }
     }
 
-    private void rest(boolean busy) {
+    private void pause(boolean busy) {
         if (closing) {
             return;
         }

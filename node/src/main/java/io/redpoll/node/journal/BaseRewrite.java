@@ -35,7 +35,7 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
     private volatile Manifest.@Nullable Entry first;
 
     private volatile boolean superseded;
-    private volatile boolean over;
+    private volatile boolean isOver;
 
     /// @param epochs the epochs before the rewrite began
     /// @param generation the journal's generation when the rewrite began
@@ -81,7 +81,7 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
 
     @Override
     public int write(ByteBuffer source) throws IOException {
-        int given = source.remaining();
+        int length = source.remaining();
         var out = opened();
         var pending = out.buffer();
         while (source.hasRemaining()) {
@@ -93,7 +93,7 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
                 drain(out);
             }
         }
-        return given;
+        return length;
     }
 
     private Output opened() throws IOException {
@@ -160,10 +160,10 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
 
     @Override
     public void abort() {
-        if (over) {
+        if (isOver) {
             return;
         }
-        over = true;
+        isOver = true;
         var out = output;
         output = null;
         try {
@@ -179,7 +179,7 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
 
     /// Marks the rewrite as done; its file has its final name now.
     void finished() {
-        over = true;
+        isOver = true;
         output = null;
     }
 
@@ -189,7 +189,7 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
     }
 
     boolean isOver() {
-        return over || superseded;
+        return isOver || superseded;
     }
 
     Path path() {

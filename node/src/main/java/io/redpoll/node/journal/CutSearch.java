@@ -24,7 +24,7 @@ final class CutSearch implements AofWalk.Visitor {
     }
 
     private final Boundary boundary;
-    private final boolean isPartEnough;
+    private final boolean ignoresLaterDamage;
     private final CommandSink sink;
 
     private @Nullable Place place;
@@ -35,9 +35,9 @@ final class CutSearch implements AofWalk.Visitor {
     private long second = -1;
     private long commands;
 
-    private CutSearch(Boundary boundary, boolean isPartEnough, CommandSink sink) {
+    private CutSearch(Boundary boundary, boolean ignoresLaterDamage, CommandSink sink) {
         this.boundary = boundary;
-        this.isPartEnough = isPartEnough;
+        this.ignoresLaterDamage = ignoresLaterDamage;
         this.sink = sink;
     }
 
@@ -49,7 +49,7 @@ final class CutSearch implements AofWalk.Visitor {
     }
 
     /// Like [#at], but ignores damage after the record.
-    static CutSearch atAnyDamageBehind(long offset, CommandSink sink) {
+    static CutSearch atIgnoringLaterDamage(long offset, CommandSink sink) {
         return new CutSearch((position, second) -> position == offset, true, sink);
     }
 
@@ -82,7 +82,7 @@ final class CutSearch implements AofWalk.Visitor {
     @Override
     public void recordBegins(AofWalk walk, Manifest.Entry file, long at) {
         if (place == null && boundary.isAt(walk.position(), second)) {
-            long keep = walk.keepAt(at);
+            long keep = walk.lengthIfCutAt(at);
             place = new Place(file, at, keep, keep == at ? walk.cutLine(at) : "", walk.db(), walk.position());
             verifiedAt = keep == at ? walk.finished() + 1 : walk.finished();
         }
@@ -96,7 +96,7 @@ final class CutSearch implements AofWalk.Visitor {
 
     @Override
     public boolean isDone(AofWalk walk) {
-        return isPartEnough && place != null && walk.finished() >= verifiedAt;
+        return ignoresLaterDamage && place != null && walk.finished() >= verifiedAt;
     }
 
     @Override

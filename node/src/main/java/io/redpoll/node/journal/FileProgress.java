@@ -59,8 +59,8 @@ public final class FileProgress {
     /// The position up to which the records are written, or have space on the disk even if it is full: see
     /// [DiskReserve].
     public long reservedEnd() {
-        long given = written;
-        return given == NO_FILE ? Long.MAX_VALUE : given + reservedBytes;
+        long writtenEnd = written;
+        return writtenEnd == NO_FILE ? Long.MAX_VALUE : writtenEnd + reservedBytes;
     }
 
     /// Sets the listener that is called when [#reservedEnd()] may have advanced. It must not block.
@@ -83,8 +83,8 @@ public final class FileProgress {
 
     /// How many bytes the file is behind; 0 if there is none.
     public long lag() {
-        long given = written;
-        return given == NO_FILE ? 0 : Math.max(0, journalEnd.getAsLong() - given);
+        long writtenEnd = written;
+        return writtenEnd == NO_FILE ? 0 : Math.max(0, journalEnd.getAsLong() - writtenEnd);
     }
 
     /// How many bytes of the journal and of a snapshot are still in memory, waiting to be written to disk. May be

@@ -64,7 +64,7 @@ public final class Journal implements AutoCloseable {
     private final BacklogLimits limits;
     private final ChunkMemory memory = new ChunkMemory();
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition moved = lock.newCondition();
+    private final Condition currentChunkChanged = lock.newCondition();
     private final FileProgress file;
 
     private volatile Chunk current;
@@ -212,10 +212,10 @@ public final class Journal implements AutoCloseable {
             full.limit = limit;
             full.next = next;
             current = next;
-            moved.signalAll();
-            loseLaggards(next.base);
+            currentChunkChanged.signalAll();
+            dropLaggingReaders(next.base);
             if (readers.length == 0 || isShortOfMemory(size)) {
-                recycle(dropPassed(size));
+                recycle(dropConsumedChunks(size));
             }
             file.chunkAdded(next.base);
             return next;
@@ -231,7 +231,7 @@ public final class Journal implements AutoCloseable {
             // The second condition is needed because `full` may have been reused meanwhile, and be the current chunk
             // again.
             while (current == full && full.tail() > full.capacity) {
-                moved.awaitUninterruptibly();
+                currentChunkChanged.awaitUninterruptibly();
             }
             return current;
         } finally {
@@ -251,7 +251,7 @@ public final class Journal implements AutoCloseable {
         }
     }
 
-    void sleeps(int change) {
+    void countSleepers(int change) {
         int ignored = (int) SLEEPERS.getAndAdd(this, change);
     }
 
@@ -312,7 +312,7 @@ public final class Journal implements AutoCloseable {
             }
         }
         for (int at = 0; at < group; at += Frame.size(address + at)) {
-            learnEpoch(address + at, chunk.base + start + at);
+            addEpochOf(address + at, chunk.base + start + at);
         }
         // Readers reach the later frames only after the first one, whose length is written last.
         long frame = chunk.address + start;
@@ -321,7 +321,7 @@ public final class Journal implements AutoCloseable {
         published();
     }
 
-    private void learnEpoch(long frame, long position) {
+    private void addEpochOf(long frame, long position) {
         if ((Frame.flags(frame) & Frame.EPOCH) != 0) {
             var start = Frame.epochOf(frame, position);
             if (epochs.follows(start.epoch(), start.coordinator())) {
@@ -350,7 +350,7 @@ public final class Journal implements AutoCloseable {
     public long publishedEnd() {
         lock.lock();
         try {
-            walk();
+            advanceToUnpublished();
             return walkedChunk.base + walkedBytes;
         } finally {
             lock.unlock();
@@ -359,7 +359,7 @@ public final class Journal implements AutoCloseable {
 
     /// Advances to the first frame that is not published yet.
     @GuardedBy("lock")
-    private void walk() {
+    private void advanceToUnpublished() {
         while (true) {
             var chunk = walkedChunk;
             while (walkedBytes < chunk.capacity) {
@@ -436,7 +436,7 @@ public final class Journal implements AutoCloseable {
         lock.lock();
         try {
             for (var reader : readers) {
-                reader.lose();
+                reader.markLost();
             }
             var last = current;
             last.limit = Math.min(last.close(), last.capacity);
@@ -451,7 +451,7 @@ public final class Journal implements AutoCloseable {
             current = fresh;
             this.epochs = epochs;
             file.reset(offset);
-            moved.signalAll();
+            currentChunkChanged.signalAll();
             recycle(dropped);
         } finally {
             lock.unlock();
@@ -468,9 +468,9 @@ public final class Journal implements AutoCloseable {
         return reader(from, true);
     }
 
-    /// @param mayLose whether the reader is dropped if it is too far behind
+    /// @param isDroppable whether the reader is dropped if it is too far behind
     @Nullable
-    Reader reader(long from, boolean mayLose) {
+    Reader reader(long from, boolean isDroppable) {
         lock.lock();
         try {
             if (from < first.base) {
@@ -491,7 +491,7 @@ public final class Journal implements AutoCloseable {
             if (chunk.base + offset != from) {
                 return null;
             }
-            var reader = new Reader(this, chunk, offset, mayLose);
+            var reader = new Reader(this, chunk, offset, isDroppable);
             chunk.pins++;
             var more = Arrays.copyOf(readers, readers.length + 1);
             more[readers.length] = reader;
@@ -519,8 +519,8 @@ public final class Journal implements AutoCloseable {
                 walkedBytes = 0;
             }
             next.pins++;
-            reader.standsIn(next);
-            dropped = new ArrayList<>(dropPassed(0));
+            reader.setChunk(next);
+            dropped = new ArrayList<>(dropConsumedChunks(0));
             unpin(passed, dropped);
         } finally {
             lock.unlock();
@@ -529,14 +529,14 @@ public final class Journal implements AutoCloseable {
         return next;
     }
 
-    void close(Reader reader, Chunk standing) {
+    void close(Reader reader, Chunk readerChunk) {
         List<Chunk> dropped;
         lock.lock();
         try {
             readers = Arrays.stream(readers).filter(each -> each != reader).toArray(Reader[]::new);
             dropped = new ArrayList<>();
-            unpin(standing, dropped);
-            dropped.addAll(dropPassed(0));
+            unpin(readerChunk, dropped);
+            dropped.addAll(dropConsumedChunks(0));
         } finally {
             lock.unlock();
         }
@@ -565,13 +565,13 @@ public final class Journal implements AutoCloseable {
                 return;
             }
             sealLargeChunk();
-            loseLaggards(current.base);
+            dropLaggingReaders(current.base);
             if (isGraceOver) {
                 for (var reader : readers) {
-                    reader.loseBefore(current.base - limits.lagBytesMax());
+                    reader.markLostIfBefore(current.base - limits.lagBytesMax());
                 }
             }
-            recycle(dropPassed(0));
+            recycle(dropConsumedChunks(0));
         } finally {
             lock.unlock();
         }
@@ -593,12 +593,12 @@ public final class Journal implements AutoCloseable {
         }
     }
 
-    private void loseLaggards(long end) {
+    private void dropLaggingReaders(long end) {
         long configured = config.replicaLagBytesMax();
         long lagMax = Math.min(configured > 0 ? configured : Long.MAX_VALUE, limits.lagBytesMax());
         if (lagMax < Long.MAX_VALUE) {
             for (var reader : readers) {
-                reader.loseBeyond(lagMax, end);
+                reader.markLostIfLagging(lagMax, end);
             }
         }
     }
@@ -607,7 +607,7 @@ public final class Journal implements AutoCloseable {
     ///
     /// @param neededBytes memory that is about to be filled
     @GuardedBy("lock")
-    private List<Chunk> dropPassed(long neededBytes) {
+    private List<Chunk> dropConsumedChunks(long neededBytes) {
         long keptFrom = current.base - limits.backlogBytesMax(current.base - first.base - neededBytes);
         List<Chunk> dropped = List.of();
         while (true) {
@@ -618,7 +618,7 @@ public final class Journal implements AutoCloseable {
                     || isNeeded(oldest)) {
                 return dropped;
             }
-            walk();
+            advanceToUnpublished();
             if (walkedChunk == oldest) {
                 return dropped; // an append to it is still in progress
             }
@@ -632,7 +632,7 @@ public final class Journal implements AutoCloseable {
 
     private boolean isNeeded(Chunk chunk) {
         for (var reader : readers) {
-            if (!reader.isLost() && reader.standing() == chunk) {
+            if (!reader.isLost() && reader.chunk() == chunk) {
                 return true;
             }
         }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// One thread polls, awaits and closes. Any thread may ask [#position()] and [#isLost()].
 public final class Reader implements AutoCloseable {
     private final Journal journal;
-    private final boolean mayLose;
+    private final boolean isDroppable;
     private final AtomicBoolean asleep = new AtomicBoolean();
 
     /// The chunk that this reader keeps in memory; changed under the journal's lock.
@@ -31,12 +31,12 @@ public final class Reader implements AutoCloseable {
     private volatile Runnable onWake = unpark;
     private boolean closed;
 
-    Reader(Journal journal, Chunk chunk, long offset, boolean mayLose) {
+    Reader(Journal journal, Chunk chunk, long offset, boolean isDroppable) {
         this.journal = journal;
         this.chunk = chunk;
         this.offset = offset;
         this.position = chunk.base + offset;
-        this.mayLose = mayLose;
+        this.isDroppable = isDroppable;
     }
 
     /// Advances past the frames of the last poll and finds the next frames.
@@ -131,7 +131,7 @@ public final class Reader implements AutoCloseable {
     public boolean sleep(Runnable task) {
         endSleep();
         onWake = task;
-        journal.sleeps(1);
+        journal.countSleepers(1);
         asleep.set(true);
         // Pairs with append, which advances the tail before it checks for sleeping readers.
         if (!lost && journal.end() == end()) {
@@ -150,7 +150,7 @@ public final class Reader implements AutoCloseable {
         if (!asleep.get() || !asleep.compareAndSet(true, false)) {
             return false;
         }
-        journal.sleeps(-1);
+        journal.countSleepers(-1);
         return true;
     }
 
@@ -161,30 +161,30 @@ public final class Reader implements AutoCloseable {
         }
     }
 
-    void standsIn(Chunk next) {
+    void setChunk(Chunk next) {
         chunk = next;
     }
 
-    Chunk standing() {
+    Chunk chunk() {
         return chunk;
     }
 
-    void lose() {
+    void markLost() {
         lost = true;
     }
 
     /// Marks the reader as lost if it is too far behind. Called under the journal's lock. The largest unread record is
     /// not counted, because a single record above the limit does not mean that the reader is slow.
-    void loseBeyond(long lagMax, long end) {
-        if (mayLose && !lost && end - position > lagMax && end - position - largestAhead() > lagMax) {
+    void markLostIfLagging(long lagMax, long end) {
+        if (isDroppable && !lost && end - position > lagMax && end - position - largestAhead() > lagMax) {
             lost = true;
             wake();
         }
     }
 
     /// Marks the reader as lost if it has not reached a position. Called under the journal's lock.
-    void loseBefore(long positionMin) {
-        if (mayLose && position < positionMin) {
+    void markLostIfBefore(long positionMin) {
+        if (isDroppable && position < positionMin) {
             lost = true;
         }
     }

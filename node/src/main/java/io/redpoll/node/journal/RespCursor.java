@@ -12,7 +12,7 @@ final class RespCursor {
     /// The bytes end within the command.
     static final long INCOMPLETE = -1;
 
-    /// The bytes are not a command; [#wrongAt()] says where.
+    /// The bytes are not a command; [#errorAt()] says where.
     static final long MALFORMED = -2;
 
     /// Slices for more arguments than this are not kept for a shorter command.
@@ -23,7 +23,7 @@ final class RespCursor {
     private final IntUnaryOperator argumentsNeeded;
     private Slice[] arguments = new Slice[8];
     private int count;
-    private long wrongAt;
+    private long errorAt;
     private long number;
 
     RespCursor(long address, long limit) {
@@ -113,7 +113,7 @@ final class RespCursor {
     }
 
     private long malformed(long at) {
-        wrongAt = at;
+        errorAt = at;
         return MALFORMED;
     }
 
@@ -122,10 +122,10 @@ final class RespCursor {
     }
 
     private void reserve(int needed) {
-        int had = arguments.length;
-        if (needed > had) {
-            arguments = Arrays.copyOf(arguments, Math.min(count, had * 2));
-            for (int i = had; i < arguments.length; i++) {
+        int oldLength = arguments.length;
+        if (needed > oldLength) {
+            arguments = Arrays.copyOf(arguments, Math.min(count, oldLength * 2));
+            for (int i = oldLength; i < arguments.length; i++) {
                 arguments[i] = new Slice();
             }
         }
@@ -140,8 +140,8 @@ final class RespCursor {
         return count;
     }
 
-    long wrongAt() {
-        return wrongAt;
+    long errorAt() {
+        return errorAt;
     }
 
     /// Whether the last command is this one, with this number of arguments including the name.

@@ -114,7 +114,7 @@ final class AddressSpace {
     }
 
     /// Allocates a zeroed piece of whole pages.
-    synchronized long piece(long bytes) {
+    synchronized long allocatePiece(long bytes) {
         long address = (top - bytes) & -PAGE_BYTES;
         if (address < usable) {
             OutOfMemoryExit.endProcess(bytes);

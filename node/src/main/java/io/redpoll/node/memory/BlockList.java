@@ -51,16 +51,16 @@ final class BlockList {
         this.blocks = (int) ((spanBytes - TRAILER_BYTES) / blockBytes);
     }
 
-    /// Puts `count` blocks into `stock`.
-    synchronized void take(long[] stock, int from, int count) {
+    /// Puts `count` blocks into `target`.
+    synchronized void take(long[] target, int from, int count) {
         for (int i = from; i < from + count; i++) {
-            stock[i] = takeOne();
+            target[i] = takeOne();
         }
     }
 
-    synchronized void giveBack(long[] stock, int from, int count) {
+    synchronized void giveBack(long[] target, int from, int count) {
         for (int i = from; i < from + count; i++) {
-            giveBackOne(stock[i]);
+            giveBackOne(target[i]);
         }
     }
 
@@ -138,8 +138,8 @@ final class BlockList {
         if (taken == blocks - 1) {
             link(span);
         }
-        boolean alone = first == span && Memory.getLong(span + NEXT) == 0;
-        if (taken == 0 && !alone) {
+        boolean isOnlySpan = first == span && Memory.getLong(span + NEXT) == 0;
+        if (taken == 0 && !isOnlySpan) {
             unlink(span);
             release(span);
         }
@@ -173,17 +173,17 @@ final class BlockList {
     }
 
     /// About how many bytes of a span's blocks are in use; inexact while other threads allocate.
-    long bytesTaken(int region, int place) {
+    long bytesTaken(int region, int spanIndex) {
         // An unchecked read, because the span may have been returned meanwhile.
-        return (int) Memory.getLongUnchecked(trailer(region, place) + TAKEN) * blockBytes;
+        return (int) Memory.getLongUnchecked(trailer(region, spanIndex) + TAKEN) * blockBytes;
     }
 
     /// Stops allocating from a span so that it can be emptied, if the span belongs to this list.
-    synchronized void leave(int region, int place) {
-        if (spans.owner(region, place) != sizeClass) {
+    synchronized void beginEvacuation(int region, int spanIndex) {
+        if (spans.owner(region, spanIndex) != sizeClass) {
             return;
         }
-        long span = trailer(region, place);
+        long span = trailer(region, spanIndex);
         int taken = Memory.getInt(span + TAKEN);
         if (taken < blocks) {
             unlink(span);
@@ -195,9 +195,9 @@ final class BlockList {
     }
 
     /// Resumes allocating from a span, if the span still belongs to this list.
-    synchronized void stay(int region, int place) {
-        long span = trailer(region, place);
-        if (spans.owner(region, place) == sizeClass && isLeaving(span)) {
+    synchronized void endEvacuation(int region, int spanIndex) {
+        long span = trailer(region, spanIndex);
+        if (spans.owner(region, spanIndex) == sizeClass && isLeaving(span)) {
             Memory.putInt(span + LEAVING, 0);
             if (Memory.getInt(span + TAKEN) < blocks) {
                 link(span);
@@ -209,8 +209,8 @@ final class BlockList {
         return Memory.getInt(span + LEAVING) != 0;
     }
 
-    private long trailer(int region, int place) {
-        return spans.address(region, place) + spanBytes - TRAILER_BYTES;
+    private long trailer(int region, int spanIndex) {
+        return spans.address(region, spanIndex) + spanBytes - TRAILER_BYTES;
     }
 
     private void start(long span) {

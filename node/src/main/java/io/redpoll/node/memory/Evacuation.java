@@ -28,7 +28,7 @@ public final class Evacuation {
         this.spans = spans;
         this.regions = regions;
         unswappedBytesMax = unswappedBytes() + GROWTH_BYTES_MAX;
-        leave();
+        begin();
         slab.nextPhase();
     }
 
@@ -36,23 +36,23 @@ public final class Evacuation {
         return slab.reserved() - Swap.PROCESS.bytes();
     }
 
-    private void leave() {
+    private void begin() {
         for (int region : regions) {
-            if (spans.leave(region)) {
-                eachSpan(region, BlockList::leave);
+            if (spans.beginEvacuation(region)) {
+                eachSpan(region, BlockList::beginEvacuation);
             }
         }
     }
 
     private interface Step {
-        void take(BlockList blocks, int region, int place);
+        void take(BlockList blocks, int region, int spanIndex);
     }
 
     private void eachSpan(int region, Step step) {
-        for (int place = 0; place < Spans.OF_REGION; place++) {
-            int owner = spans.owner(region, place);
-            if (owner != Spans.NOBODY) {
-                step.take(slab.blocks(owner), region, place);
+        for (int spanIndex = 0; spanIndex < Spans.SPANS_PER_REGION; spanIndex++) {
+            int owner = spans.owner(region, spanIndex);
+            if (owner != Spans.NO_OWNER) {
+                step.take(slab.blocks(owner), region, spanIndex);
             }
         }
     }
@@ -83,8 +83,8 @@ public final class Evacuation {
     public int end() {
         int emptied = 0;
         for (int region : regions) {
-            eachSpan(region, BlockList::stay);
-            emptied += spans.stay(region) ? 1 : 0;
+            eachSpan(region, BlockList::endEvacuation);
+            emptied += spans.endEvacuation(region) ? 1 : 0;
         }
         slab.nextPhase();
         return emptied;

@@ -18,7 +18,7 @@ final class EvacuationPlan {
     private long[] room = new long[SizeClass.BLOCK_CLASSES];
 
     /// The free small spans in the regions that stay, and in the new one.
-    private long freeSpans = Spans.OF_REGION;
+    private long freeSpans = Spans.SPANS_PER_REGION;
 
     EvacuationPlan(Slab slab, Spans spans) {
         this.slab = slab;
@@ -45,18 +45,18 @@ final class EvacuationPlan {
                 bytes += region.bytesTaken();
             }
         }
-        boolean needsNewRegion = freeSpans < Spans.OF_REGION;
+        boolean needsNewRegion = freeSpans < Spans.SPANS_PER_REGION;
         return needsNewRegion && chosen.size() == 1 ? List.of() : chosen;
     }
 
     private Region measure(int number) {
         long taken = 0;
         long freeBytes = Spans.LARGE_BYTES;
-        for (int place = 0; place < Spans.OF_REGION; place++) {
-            int owner = spans.owner(number, place);
-            if (owner != Spans.NOBODY) {
+        for (int spanIndex = 0; spanIndex < Spans.SPANS_PER_REGION; spanIndex++) {
+            int owner = spans.owner(number, spanIndex);
+            if (owner != Spans.NO_OWNER) {
                 var blocks = slab.blocks(owner);
-                long ofSpan = Math.clamp(blocks.bytesTaken(number, place), 0, blocks.capacityBytes());
+                long ofSpan = Math.clamp(blocks.bytesTaken(number, spanIndex), 0, blocks.capacityBytes());
                 taken += ofSpan;
                 room[owner] += blocks.capacityBytes() - ofSpan;
                 freeBytes -= blocks.spanBytes();
@@ -72,9 +72,9 @@ final class EvacuationPlan {
     private boolean tryRemove(Region region) {
         long[] roomLeft = room.clone();
         long spansLeft = freeSpans - region.freeSpans();
-        for (int place = 0; place < Spans.OF_REGION; place++) {
-            int owner = spans.owner(region.number(), place);
-            if (owner == Spans.NOBODY) {
+        for (int spanIndex = 0; spanIndex < Spans.SPANS_PER_REGION; spanIndex++) {
+            int owner = spans.owner(region.number(), spanIndex);
+            if (owner == Spans.NO_OWNER) {
                 continue;
             }
             var blocks = slab.blocks(owner);

@@ -54,7 +54,7 @@ final class LargePieces {
             highest = Math.max(highest, addresses.last());
         }
         if (highest == 0) {
-            return space.piece(bytes);
+            return space.allocatePiece(bytes);
         }
         long restBytes = remove(highest) - bytes;
         if (restBytes > 0) {

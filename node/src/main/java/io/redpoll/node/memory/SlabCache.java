@@ -15,7 +15,7 @@ public final class SlabCache {
     private static final long BATCH_BYTES = 16 << 10;
 
     private final Slab slab;
-    private final long[] stock = new long[SizeClass.BLOCK_CLASSES * 2 * BATCH_MAX];
+    private final long[] cachedBlocks = new long[SizeClass.BLOCK_CLASSES * 2 * BATCH_MAX];
     private final int[] counts = new int[SizeClass.BLOCK_CLASSES];
     private long unreported;
 
@@ -46,7 +46,7 @@ public final class SlabCache {
         }
         counts[sizeClass] = count - 1;
         report(SizeClass.bytes(sizeClass));
-        return stock[sizeClass * 2 * BATCH_MAX + count - 1];
+        return cachedBlocks[sizeClass * 2 * BATCH_MAX + count - 1];
     }
 
     /// Frees a block, whichever cache it came from.
@@ -67,7 +67,7 @@ public final class SlabCache {
         if (count == 2 * batch(sizeClass)) {
             count = spill(sizeClass);
         }
-        stock[sizeClass * 2 * BATCH_MAX + count] = address;
+        cachedBlocks[sizeClass * 2 * BATCH_MAX + count] = address;
         counts[sizeClass] = count + 1;
     }
 
@@ -94,7 +94,7 @@ public final class SlabCache {
     public void releaseCachedBlocks() {
         for (int sizeClass = 0; sizeClass < counts.length; sizeClass++) {
             if (counts[sizeClass] > 0) {
-                slab.blocks(sizeClass).giveBack(stock, sizeClass * 2 * BATCH_MAX, counts[sizeClass]);
+                slab.blocks(sizeClass).giveBack(cachedBlocks, sizeClass * 2 * BATCH_MAX, counts[sizeClass]);
                 counts[sizeClass] = 0;
             }
         }
@@ -114,7 +114,7 @@ public final class SlabCache {
 
     private int fill(int sizeClass) {
         int batch = batch(sizeClass);
-        slab.blocks(sizeClass).take(stock, sizeClass * 2 * BATCH_MAX, batch);
+        slab.blocks(sizeClass).take(cachedBlocks, sizeClass * 2 * BATCH_MAX, batch);
         return batch;
     }
 
@@ -122,8 +122,8 @@ public final class SlabCache {
     private int spill(int sizeClass) {
         int batch = batch(sizeClass);
         int bottom = sizeClass * 2 * BATCH_MAX;
-        slab.blocks(sizeClass).giveBack(stock, bottom, batch);
-        System.arraycopy(stock, bottom + batch, stock, bottom, batch);
+        slab.blocks(sizeClass).giveBack(cachedBlocks, bottom, batch);
+        System.arraycopy(cachedBlocks, bottom + batch, cachedBlocks, bottom, batch);
         return batch;
     }
 

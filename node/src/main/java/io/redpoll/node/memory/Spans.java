@@ -11,17 +11,17 @@ import java.util.stream.IntStream;
 /// large ones of a whole region.
 ///
 /// Once all spans of a region are free, it can be used for the other size. Only a few such regions are kept; the pages
-/// of others are returned to the system. A region that [is being emptied][#leave(int)] hands out no more spans until
-/// all of it is free. Guarded by its own monitor; called once in hundreds of allocations.
+/// of others are returned to the system. A region that [is being emptied][#beginEvacuation(int)] hands out no more
+/// spans until all of it is free. Guarded by its own monitor; called once in hundreds of allocations.
 final class Spans {
     static final long SMALL_BYTES = 64 << 10;
     static final long LARGE_BYTES = AddressSpace.REGION_BYTES;
 
     /// The number of small spans in a region.
-    static final int OF_REGION = (int) (LARGE_BYTES / SMALL_BYTES);
+    static final int SPANS_PER_REGION = (int) (LARGE_BYTES / SMALL_BYTES);
 
     /// The owner of a free span.
-    static final int NOBODY = -1;
+    static final int NO_OWNER = -1;
 
     private static final int ALL_FREE = -1;
     private static final int WARM_REGIONS_MAX = 8;
@@ -39,16 +39,17 @@ final class Spans {
     /// For each region, a bit for each small span that is free.
     private int[] free = new int[64];
 
-    /// For each region and each place in it: the size class of the span's blocks plus 1, or 0 for a free span. A large
-    /// span is at the first place of its region.
-    private byte[] owners = new byte[64 * OF_REGION];
+    /// For each region and each span index in it: the size class of the span's blocks plus 1, or 0 for a free span. A
+    /// large
+    /// span has index 0.
+    private byte[] owners = new byte[64 * SPANS_PER_REGION];
 
     /// For each region, whether it is being emptied. Read without the monitor: an outdated value only keeps a block
     /// from moving, or makes it move in vain.
     private boolean[] leaving = new boolean[64];
 
     /// Regions with both free and used small spans.
-    private final ArrayDeque<Integer> broken = new ArrayDeque<>();
+    private final ArrayDeque<Integer> partlyUsed = new ArrayDeque<>();
 
     /// The regions that have not changed since their free spans were discarded.
     private final BitSet trimmed = new BitSet();
@@ -77,15 +78,17 @@ final class Spans {
     }
 
     private synchronized long takeAddress(long bytes, int sizeClass, boolean needsSwap) {
-        return bytes == SMALL_BYTES && !broken.isEmpty()
-                ? takeFromBroken(sizeClass)
+        return bytes == SMALL_BYTES && !partlyUsed.isEmpty()
+                ? takeFromPartlyUsed(sizeClass)
                 : takeFromEmpty(region(needsSwap), bytes, sizeClass);
     }
 
     /// Like [#take(long, int)], for a span in a file of [Swap]; 0 if the disk has no room.
     synchronized long tryTakeSwapped(long bytes, int sizeClass) {
-        if (bytes == SMALL_BYTES && !broken.isEmpty() && Swap.PROCESS.contains(space.regionAt(broken.getFirst()))) {
-            return takeFromBroken(sizeClass);
+        if (bytes == SMALL_BYTES
+                && !partlyUsed.isEmpty()
+                && Swap.PROCESS.contains(space.regionAt(partlyUsed.getFirst()))) {
+            return takeFromPartlyUsed(sizeClass);
         }
         int region = coldRegion();
         if (!Swap.PROCESS.add(space.regionAt(region), LARGE_BYTES)) {
@@ -97,42 +100,42 @@ final class Spans {
 
     private long takeFromEmpty(int region, long bytes, int sizeClass) {
         if (bytes == LARGE_BYTES) {
-            owners[region * OF_REGION] = (byte) (sizeClass + 1);
+            owners[region * SPANS_PER_REGION] = (byte) (sizeClass + 1);
             return space.regionAt(region);
         }
         free[region] = ALL_FREE;
-        broken.addFirst(region);
-        return takeFromBroken(sizeClass);
+        partlyUsed.addFirst(region);
+        return takeFromPartlyUsed(sizeClass);
     }
 
-    private long takeFromBroken(int sizeClass) {
-        int region = broken.getFirst();
+    private long takeFromPartlyUsed(int sizeClass) {
+        int region = partlyUsed.getFirst();
         int span = Integer.numberOfTrailingZeros(free[region]);
         free[region] &= free[region] - 1;
         trimmed.clear(region);
         if (free[region] == 0) {
-            broken.removeFirst();
+            partlyUsed.removeFirst();
         }
-        owners[region * OF_REGION + span] = (byte) (sizeClass + 1);
+        owners[region * SPANS_PER_REGION + span] = (byte) (sizeClass + 1);
         return space.regionAt(region) + span * SMALL_BYTES;
     }
 
     synchronized void giveBack(long address, long bytes) {
         int region = space.regionOf(address);
         int span = (int) ((address - space.regionAt(region)) / SMALL_BYTES);
-        owners[region * OF_REGION + span] = 0;
+        owners[region * SPANS_PER_REGION + span] = 0;
         trimmed.clear(region);
         if (bytes == SMALL_BYTES) {
             int before = free[region];
             free[region] = before | (1 << span);
             if (free[region] != ALL_FREE) {
                 if (before == 0 && !leaving[region]) {
-                    broken.addLast(region);
+                    partlyUsed.addLast(region);
                 }
                 return;
             }
             if (!leaving[region]) {
-                broken.remove(region);
+                partlyUsed.remove(region);
             }
             free[region] = 0;
         }
@@ -155,8 +158,8 @@ final class Spans {
 
     /// Returns the pages of the free spans in mostly free regions to the system. They still count as reserved.
     synchronized void discardFreeSpans() {
-        broken.reversed().stream()
-                .filter(region -> !trimmed.get(region) && Integer.bitCount(free[region]) >= OF_REGION / 2)
+        partlyUsed.reversed().stream()
+                .filter(region -> !trimmed.get(region) && Integer.bitCount(free[region]) >= SPANS_PER_REGION / 2)
                 .filter(region -> !Swap.PROCESS.contains(space.regionAt(region)))
                 .limit(SPARSE_REGIONS_MAX)
                 .forEach(this::discardFreeSpans);
@@ -194,26 +197,26 @@ final class Spans {
                 .toList();
     }
 
-    /// The class of the blocks in the span at a place of a region, or [#NOBODY].
-    synchronized int owner(int region, int place) {
-        return owners[region * OF_REGION + place] - 1;
+    /// The class of the blocks in the span at an index of a region, or [#NO_OWNER].
+    synchronized int owner(int region, int spanIndex) {
+        return owners[region * SPANS_PER_REGION + spanIndex] - 1;
     }
 
     /// Stops handing out spans of a region so that it can be emptied. Does nothing and returns false if none of its
     /// spans is in use.
-    synchronized boolean leave(int region) {
+    synchronized boolean beginEvacuation(int region) {
         if (!isInUse(region)) {
             return false;
         }
-        broken.remove(region);
+        partlyUsed.remove(region);
         leaving[region] = true;
         return true;
     }
 
     /// Whether any span of a region has an owner.
     synchronized boolean isInUse(int region) {
-        for (int place = 0; place < OF_REGION; place++) {
-            if (owner(region, place) != NOBODY) {
+        for (int spanIndex = 0; spanIndex < SPANS_PER_REGION; spanIndex++) {
+            if (owner(region, spanIndex) != NO_OWNER) {
                 return true;
             }
         }
@@ -223,13 +226,13 @@ final class Spans {
     /// Makes a region hand out spans again, unless it has been emptied.
     ///
     /// @return whether it has been emptied
-    synchronized boolean stay(int region) {
+    synchronized boolean endEvacuation(int region) {
         if (!leaving[region]) {
             return true;
         }
         leaving[region] = false;
         if (free[region] != 0) {
-            broken.addLast(region);
+            partlyUsed.addLast(region);
         }
         return false;
     }
@@ -240,8 +243,8 @@ final class Spans {
         return region < known.length && known[region];
     }
 
-    long address(int region, int place) {
-        return space.regionAt(region) + place * SMALL_BYTES;
+    long address(int region, int spanIndex) {
+        return space.regionAt(region) + spanIndex * SMALL_BYTES;
     }
 
     private int region(boolean needsSwap) {
@@ -265,7 +268,7 @@ final class Spans {
         if (region >= free.length) {
             int length = free.length * 2;
             free = Arrays.copyOf(free, length);
-            owners = Arrays.copyOf(owners, length * OF_REGION);
+            owners = Arrays.copyOf(owners, length * SPANS_PER_REGION);
             leaving = Arrays.copyOf(leaving, length);
         }
         regions = region + 1;

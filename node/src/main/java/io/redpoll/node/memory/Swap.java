@@ -85,11 +85,11 @@ public final class Swap {
     }
 
     /// A load begins to swap earlier, which leaves room for the clients that come afterwards.
-    public void setLoading(boolean is) {
+    public void setLoading(boolean loading) {
         var now = settings;
         loadBytesMax = now == null ? 0 : unswappedBytes(now) + roomForLoadBytes();
         hasFailed = false;
-        isLoading = is;
+        isLoading = loading;
         loadedBytes = bytes();
     }
 

@@ -19,7 +19,7 @@ public enum BitOperation {
     ONE;
 
     /// The result is computed in pieces of this size, which stay in the first-level cache for all sources.
-    private static final int PIECE = 8 << 10;
+    private static final int PIECE_BYTES = 8 << 10;
 
     /// The least number of sources.
     public int sourcesMin() {
@@ -34,10 +34,10 @@ public enum BitOperation {
     /// @param result the address of the result; must not overlap with a source
     /// @param length the length of the result, which is that of the longest source
     void apply(long[] sources, int[] lengths, int count, long result, int length) {
-        for (int from = 0; from < length; from += PIECE) {
-            int to = Math.min(length, from + PIECE);
+        for (int from = 0; from < length; from += PIECE_BYTES) {
+            int to = Math.min(length, from + PIECE_BYTES);
             if (this == ONE) {
-                one(sources, lengths, count, result, from, to);
+                exactlyOne(sources, lengths, count, result, from, to);
                 continue;
             }
             // DIFF1 and ANDOR first combine the other sources.
@@ -130,27 +130,27 @@ public enum BitOperation {
         }
     }
 
-    private static void one(long[] sources, int[] lengths, int count, long result, int from, int to) {
+    private static void exactlyOne(long[] sources, int[] lengths, int count, long result, int from, int to) {
         int at = from;
         for (; at + 8 <= to; at += 8) {
-            long some = 0;
-            long several = 0;
+            long inAny = 0;
+            long inSeveral = 0;
             for (int i = 0; i < count; i++) {
                 long word = word(sources[i], lengths[i], at);
-                several |= some & word;
-                some |= word;
+                inSeveral |= inAny & word;
+                inAny |= word;
             }
-            Memory.putLong(result + at, some & ~several);
+            Memory.putLong(result + at, inAny & ~inSeveral);
         }
         for (; at < to; at++) {
-            int some = 0;
-            int several = 0;
+            int inAny = 0;
+            int inSeveral = 0;
             for (int i = 0; i < count; i++) {
                 int value = at < lengths[i] ? Memory.getByte(sources[i] + at) : 0;
-                several |= some & value;
-                some |= value;
+                inSeveral |= inAny & value;
+                inAny |= value;
             }
-            Memory.putByte(result + at, (byte) (some & ~several));
+            Memory.putByte(result + at, (byte) (inAny & ~inSeveral));
         }
     }
 

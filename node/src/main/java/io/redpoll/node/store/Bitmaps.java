@@ -121,7 +121,7 @@ public final class Bitmaps {
         for (int i = 0; i < count; i++) {
             length = Math.max(length, lengths[i]);
         }
-        access.filling(2L * length);
+        access.allocating(2L * length);
         long record = access.claim(key);
         if (length == 0) {
             if (record != 0) {

@@ -88,10 +88,10 @@ final class ChunkChain {
         if (end == 0) {
             end = link(create(bytes, atHead), 0, 0);
         } else if (!fits(end, bytes)) {
-            end = fit(end);
+            end = shrinkToFit(end);
             end = atHead ? link(create(bytes, true), 0, end) : link(create(bytes, false), end, 0);
         } else {
-            end = room(end, bytes, atHead);
+            end = ensureRoom(end, bytes, atHead);
         }
         put(end, atHead, value);
         add(1);
@@ -126,12 +126,12 @@ final class ChunkChain {
     private long link(long chunk, long previous, long next) {
         ListChunk.setPrevious(chunk, previous);
         ListChunk.setNext(chunk, next);
-        point(previous, next, chunk, chunk);
+        connect(previous, next, chunk, chunk);
         return chunk;
     }
 
     /// Makes the previous chunk point to `first`, and the next one to `last`.
-    private void point(long previous, long next, long first, long last) {
+    private void connect(long previous, long next, long first, long last) {
         if (previous == 0) {
             Memory.putLong(home, first);
         } else {
@@ -144,23 +144,23 @@ final class ChunkChain {
         }
     }
 
-    private void drop(long chunk) {
+    private void removeChunk(long chunk) {
         long previous = ListChunk.previous(chunk);
         long next = ListChunk.next(chunk);
-        point(previous, next, next, previous);
+        connect(previous, next, next, previous);
         Memory.putInt(home + CHUNKS, chunks(home) - 1);
         ListChunk.free(cache, chunk);
     }
 
     /// Makes room for this many bytes on one side of a chunk. Returns the chunk, or a larger one that replaces it.
-    private long room(long chunk, int bytes, boolean inFront) {
+    private long ensureRoom(long chunk, int bytes, boolean inFront) {
         int before = ListChunk.roomBefore(chunk);
-        int behind = ListChunk.roomBehind(chunk);
-        if ((inFront ? before : behind) >= bytes) {
+        int after = ListChunk.roomAfter(chunk);
+        if ((inFront ? before : after) >= bytes) {
             return chunk;
         }
-        if (before + behind >= bytes) {
-            ListChunk.gather(chunk, inFront);
+        if (before + after >= bytes) {
+            ListChunk.moveRoomToOneSide(chunk, inFront);
             return chunk;
         }
         long needed = ListChunk.usedBytes(chunk) + (long) bytes;
@@ -168,7 +168,7 @@ final class ChunkChain {
     }
 
     /// Removes unneeded room from a chunk. Returns the chunk, or a smaller one that replaces it.
-    private long fit(long chunk) {
+    private long shrinkToFit(long chunk) {
         int used = ListChunk.usedBytes(chunk);
         return SizeClass.of(used) < SizeClass.of(ListChunk.bytes(chunk))
                 ? resize(chunk, blockBytes(used), false)
@@ -176,16 +176,16 @@ final class ChunkChain {
     }
 
     /// A replay divides a list into other chunks than its master. So the room must not depend much on former contents.
-    private void fitIfSparse(long chunk, int factor) {
+    private void shrinkIfSparse(long chunk, int factor) {
         if (ListChunk.usedBytes(chunk) < ListChunk.bytes(chunk) / factor) {
-            fit(chunk);
+            shrinkToFit(chunk);
         }
     }
 
     private long resize(long chunk, int bytes, boolean inFront) {
         long resized = ListChunk.create(cache, bytes, inFront);
         ListChunk.copy(chunk, resized, inFront);
-        point(ListChunk.previous(chunk), ListChunk.next(chunk), resized, resized);
+        connect(ListChunk.previous(chunk), ListChunk.next(chunk), resized, resized);
         ListChunk.free(cache, chunk);
         return resized;
     }
@@ -194,14 +194,14 @@ final class ChunkChain {
     void pop(boolean atHead) {
         long end = atHead ? head(home) : tail(home);
         if (ListChunk.count(end) == 1) {
-            drop(end);
+            removeChunk(end);
         } else if (atHead) {
             ListChunk.removeFirst(end, 1);
-            fitIfSparse(end, SPARSE_FACTOR);
+            shrinkIfSparse(end, SPARSE_FACTOR);
         } else {
             long listpack = ListChunk.listpack(end);
             Listpack.remove(listpack, Listpack.last(listpack), 1);
-            fitIfSparse(end, SPARSE_FACTOR);
+            shrinkIfSparse(end, SPARSE_FACTOR);
         }
         add(-1);
     }
@@ -213,7 +213,7 @@ final class ChunkChain {
             long end = atHead ? head(home) : tail(home);
             int count = ListChunk.count(end);
             if (count <= left) {
-                drop(end);
+                removeChunk(end);
                 left -= count;
                 Memory.putLong(home + COUNT, count(home) - count);
                 continue;
@@ -225,14 +225,14 @@ final class ChunkChain {
                 long listpack = ListChunk.listpack(end);
                 Listpack.remove(listpack, Listpack.seek(listpack, count - rest), rest);
             }
-            fit(end);
+            shrinkToFit(end);
             add(-rest);
             left = 0;
         }
     }
 
     /// Fills an empty chain with the elements of a listpack.
-    void adopt(long listpack) {
+    void fillFrom(long listpack) {
         int bytes = Listpack.bytes(listpack);
         long chunk = link(create(bytes - Listpack.EMPTY_BYTES, false), 0, 0);
         Memory.copy(listpack, ListChunk.listpack(chunk), bytes);
@@ -240,9 +240,9 @@ final class ChunkChain {
     }
 
     /// Inserts a value before or after an element.
-    void insert(ListCursor place, boolean behind, Slice value) {
+    void insert(ListCursor place, boolean after, Slice value) {
         long chunk = place.chunk;
-        long at = behind ? place.entry + Listpack.bytesOf(place.entry) : place.entry;
+        long at = after ? place.entry + Listpack.bytesOf(place.entry) : place.entry;
         insert(chunk, at, value);
         add(1);
     }
@@ -253,34 +253,34 @@ final class ChunkChain {
         if (fits(chunk, bytes)) {
             boolean isFirst = at == Listpack.start(listpack);
             long offset = at - listpack;
-            long roomy = room(chunk, bytes, isFirst);
+            long withRoom = ensureRoom(chunk, bytes, isFirst);
             if (isFirst) {
-                ListChunk.insertFirst(roomy, value);
+                ListChunk.insertFirst(withRoom, value);
             } else {
-                Listpack.insert(ListChunk.listpack(roomy), ListChunk.listpack(roomy) + offset, value);
+                Listpack.insert(ListChunk.listpack(withRoom), ListChunk.listpack(withRoom) + offset, value);
             }
             return;
         }
         long before = chunk;
-        long behind = ListChunk.next(chunk);
+        long after = ListChunk.next(chunk);
         if (at == Listpack.start(listpack)) {
             before = ListChunk.previous(chunk);
-            behind = chunk;
+            after = chunk;
         } else if (at != Listpack.end(listpack)) {
-            behind = split(chunk, at);
-            before = ListChunk.previous(behind);
+            after = split(chunk, at);
+            before = ListChunk.previous(after);
         }
-        between(before, behind, value, bytes);
+        insertBetween(before, after, value, bytes);
     }
 
     /// Inserts a value at the end of one chunk, at the start of the next one, or in a new chunk between them.
-    private void between(long before, long behind, Slice value, int bytes) {
+    private void insertBetween(long before, long after, Slice value, int bytes) {
         if (before != 0 && fits(before, bytes)) {
-            put(room(before, bytes, false), false, value);
-        } else if (behind != 0 && fits(behind, bytes)) {
-            put(room(behind, bytes, true), true, value);
+            put(ensureRoom(before, bytes, false), false, value);
+        } else if (after != 0 && fits(after, bytes)) {
+            put(ensureRoom(after, bytes, true), true, value);
         } else {
-            put(link(create(bytes, false), before, behind), false, value);
+            put(link(create(bytes, false), before, after), false, value);
         }
     }
 
@@ -291,7 +291,7 @@ final class ChunkChain {
         long second = create(bytes - Listpack.EMPTY_BYTES, false);
         Listpack.split(listpack, from, ListChunk.listpack(second));
         link(second, chunk, ListChunk.next(chunk));
-        fit(chunk);
+        shrinkToFit(chunk);
         return second;
     }
 
@@ -305,14 +305,14 @@ final class ChunkChain {
             return;
         }
         long offset = place.entry - ListChunk.listpack(chunk);
-        long roomy = growth > 0 ? room(chunk, growth, false) : chunk;
-        long listpack = ListChunk.listpack(roomy);
+        long withRoom = growth > 0 ? ensureRoom(chunk, growth, false) : chunk;
+        long listpack = ListChunk.listpack(withRoom);
         Listpack.replace(listpack, listpack + offset, value);
-        long merged = growth < 0 ? mergeWithNeighbours(roomy) : roomy;
+        long merged = growth < 0 ? mergeWithNeighbours(withRoom) : withRoom;
         if (ListChunk.bytes(merged) > bytesMax) {
-            fit(merged);
+            shrinkToFit(merged);
         } else {
-            fitIfSparse(merged, SPARSE_FACTOR);
+            shrinkIfSparse(merged, SPARSE_FACTOR);
         }
     }
 
@@ -325,22 +325,22 @@ final class ChunkChain {
     }
 
     /// Removes at most `countMax` elements of a chunk that are equal to a value. An empty chunk is removed; a small one
-    /// stays until [#tidy(long, boolean)].
+    /// stays until [#compact(long, boolean)].
     ///
     /// @return how many were removed
     int removeEqual(long chunk, boolean fromHead, long countMax, Slice wanted) {
         long listpack = ListChunk.listpack(chunk);
         int all = Listpack.count(listpack);
-        int gone = 0;
+        int removed = 0;
         long entry = fromHead ? Listpack.first(listpack) : Listpack.last(listpack);
-        while (entry != 0 && gone < countMax) {
+        while (entry != 0 && removed < countMax) {
             if (!Listpack.equals(entry, wanted)) {
                 entry = fromHead ? Listpack.next(entry) : Listpack.previous(listpack, entry);
                 continue;
             }
-            gone++;
-            if (gone == all) {
-                drop(chunk);
+            removed++;
+            if (removed == all) {
+                removeChunk(chunk);
                 break;
             }
             if (entry == Listpack.start(listpack)) {
@@ -353,21 +353,21 @@ final class ChunkChain {
                 entry = fromHead ? Listpack.orNone(entry) : before;
             }
         }
-        add(-gone);
-        return gone;
+        add(-removed);
+        return removed;
     }
 
     /// Merges a small chunk with a small neighbour, or frees unneeded room in it.
     ///
     /// @param withPrevious whether to look at the previous neighbour instead of the next one
-    void tidy(long chunk, boolean withPrevious) {
-        boolean isShort = MemoryCeiling.PROCESS.isNear() || MemoryCeiling.PROCESS.isOverbooked();
+    void compact(long chunk, boolean withPrevious) {
+        boolean isShortOfMemory = MemoryCeiling.PROCESS.isNear() || MemoryCeiling.PROCESS.isOverbooked();
         long other = withPrevious ? ListChunk.previous(chunk) : ListChunk.next(chunk);
-        if (fitTogether(chunk, other, bytesMax / (isShort ? NEARLY_EMPTY_FACTOR : 2))) {
+        if (fitTogether(chunk, other, bytesMax / (isShortOfMemory ? NEARLY_EMPTY_FACTOR : 2))) {
             long joined = withPrevious ? join(other, chunk) : join(chunk, other);
-            fitIfSparse(joined, NEARLY_EMPTY_FACTOR);
+            shrinkIfSparse(joined, NEARLY_EMPTY_FACTOR);
         } else {
-            fitIfSparse(chunk, isShort ? NEARLY_EMPTY_FACTOR : 1);
+            shrinkIfSparse(chunk, isShortOfMemory ? NEARLY_EMPTY_FACTOR : 1);
         }
     }
 
@@ -380,9 +380,9 @@ final class ChunkChain {
 
     private long join(long chunk, long next) {
         long other = ListChunk.listpack(next);
-        long joined = room(chunk, Listpack.bytes(other) - Listpack.EMPTY_BYTES, false);
+        long joined = ensureRoom(chunk, Listpack.bytes(other) - Listpack.EMPTY_BYTES, false);
         Listpack.append(ListChunk.listpack(joined), other);
-        drop(next);
+        removeChunk(next);
         return joined;
     }
 
@@ -397,7 +397,7 @@ final class ChunkChain {
         }
         for (int i = 0; i < count && chunk != 0; i++) {
             long moved = mover.move(chunk, ListChunk.bytes(chunk));
-            point(ListChunk.previous(moved), ListChunk.next(moved), moved, moved);
+            connect(ListChunk.previous(moved), ListChunk.next(moved), moved, moved);
             chunk = ListChunk.next(moved);
         }
         return chunk == 0 ? 0 : from + count;

@@ -29,7 +29,7 @@ final class DefragWalk {
     private final Runnable between;
 
     /// Copies of the names of keys with large values. These values are moved later, in several steps.
-    private final ArrayDeque<Slice> large = new ArrayDeque<>();
+    private final ArrayDeque<Slice> largeValueKeys = new ArrayDeque<>();
 
     private long keysMoved;
     private long keysStayed;
@@ -60,9 +60,9 @@ final class DefragWalk {
     void run(BooleanSupplier stop) {
         for (int number = 0; number < databases.count(); number++) {
             if (databases.getIfPresent(number) != null) {
-                table.choose(databases.get(number));
+                table.select(databases.get(number));
                 for (int slot = 0; slot < HashSlot.COUNT && !stop.getAsBoolean(); slot++) {
-                    slot(slot, stop);
+                    moveSlot(slot, stop);
                 }
             }
         }
@@ -84,7 +84,7 @@ final class DefragWalk {
         return mover.stayed();
     }
 
-    private void slot(int slot, BooleanSupplier stop) {
+    private void moveSlot(int slot, BooleanSupplier stop) {
         var database = table.database();
         long position = 0;
         do {
@@ -103,8 +103,8 @@ final class DefragWalk {
                 databases.locks().unlock(slot);
             }
             between.run();
-            while (!large.isEmpty()) {
-                moveLarge(slot, large.poll(), stop);
+            while (!largeValueKeys.isEmpty()) {
+                moveLarge(slot, largeValueKeys.poll(), stop);
             }
         } while (position != 0 && !stop.getAsBoolean());
     }
@@ -126,7 +126,7 @@ final class DefragWalk {
         if (!ExternalValues.isLarge(kind, value)) {
             moveAtOnce(kind, value);
         } else if (KeyRecord.keyLength(moved) <= COPIED_KEY_BYTES_MAX) {
-            large.add(copyOfKey(moved));
+            largeValueKeys.add(copyOfKey(moved));
         } else {
             databases.holdForLong(KeyRecord.key(moved, new Slice()).slot(), () -> moveAtOnce(kind, value));
         }

@@ -33,7 +33,7 @@ public final class Defragmenter implements AutoCloseable {
     private static final long WORK_NS_MAX = 2_000_000;
 
     /// A region is emptied only if less than this share of it is in use.
-    private static final double SHARE = 0.9;
+    private static final double SPARSE_SHARE_MAX = 0.9;
 
     private static final long ROUND_BYTES_MIN = 64 << 20;
 
@@ -50,7 +50,7 @@ public final class Defragmenter implements AutoCloseable {
     /// near the ceiling. Otherwise every few commands could cause a walk over all keys.
     private static final double REPLAY_SHARE_MIN = 0.25;
 
-    private static final int CALLS_FOR_A_CHECK = 256;
+    private static final int CALLS_PER_CHECK = 256;
 
     private final Keyspace keyspace;
     private final Slab slab;
@@ -63,7 +63,7 @@ public final class Defragmenter implements AutoCloseable {
     private volatile boolean resetting;
     private volatile boolean isPurging;
     private volatile Statistics statistics = Statistics.NONE;
-    private volatile boolean sleeps;
+    private volatile boolean isSleeping;
     private volatile long sleepsUntilNs = System.nanoTime() + PERIOD_NS;
 
     /// The wasted bytes after the last round.
@@ -72,7 +72,7 @@ public final class Defragmenter implements AutoCloseable {
     /// The same for the rounds of a replay, whose keys the background thread may not see.
     private volatile long replayWasteLeftBytes;
 
-    private long replayRestsUntilNs = System.nanoTime();
+    private long replayPausesUntilNs = System.nanoTime();
     private boolean wasReplayRoundWorthwhile;
     private long discardedNs = System.nanoTime();
     private long resumedNs;
@@ -124,7 +124,7 @@ public final class Defragmenter implements AutoCloseable {
         wasteLeftBytes = Math.min(wasteLeftBytes, slab.wasted());
         keyspace.evictionLimit().countFreeSpace(wasteLeftBytes);
         boolean hasMoreWaste = slab.wasted() - wasteLeftBytes >= config.defrag().ignoreBytes();
-        if (sleeps
+        if (isSleeping
                 && (hasMoreWaste || MemoryCeiling.PROCESS.isNear() || System.nanoTime() - sleepsUntilNs >= 0)
                 && isDue()) {
             LockSupport.unpark(thread);
@@ -150,15 +150,15 @@ public final class Defragmenter implements AutoCloseable {
         if (ceiling.bytes() > 0 && loaded.reclaiming() > 0 && !ceiling.hasRoom(ceiling.bytes() / 2)) {
             loaded.reclaimer().awaitEnd();
         }
-        boolean isShort = !ceiling.hasRoom(ceiling.bytes() / 4) && !ceiling.hasRoom(slab.wasted());
-        if (isShort || Swap.PROCESS.isNeeded(ceiling.bytes() / 8) || isMostlyWaste()) {
+        boolean isShortOfMemory = !ceiling.hasRoom(ceiling.bytes() / 4) && !ceiling.hasRoom(slab.wasted());
+        if (isShortOfMemory || Swap.PROCESS.isNeeded(ceiling.bytes() / 8) || isMostlyWaste()) {
             compactAfterReplay(loaded, releaseReplayCaches);
         }
     }
 
     /// For a process without a ceiling. Looks only at some calls, because that takes locks.
     private boolean isMostlyWaste() {
-        return ThreadLocalRandom.current().nextInt(CALLS_FOR_A_CHECK) == 0
+        return ThreadLocalRandom.current().nextInt(CALLS_PER_CHECK) == 0
                 && slab.wasted() - replayWasteLeftBytes > Math.max(UNLIMITED_WASTE_BYTES_MAX, slab.used());
     }
 
@@ -167,12 +167,13 @@ public final class Defragmenter implements AutoCloseable {
         replayWasteLeftBytes = Math.min(replayWasteLeftBytes, slab.wasted());
         long beganNs = System.nanoTime();
         boolean mayRun =
-                beganNs - replayRestsUntilNs >= 0 || (wasReplayRoundWorthwhile && MemoryCeiling.PROCESS.isNear());
+                beganNs - replayPausesUntilNs >= 0 || (wasReplayRoundWorthwhile && MemoryCeiling.PROCESS.isNear());
         if (needsRound(replayWasteLeftBytes) && mayRun) {
             releaseReplayCaches.run();
             wasReplayRoundWorthwhile = round(loaded, true);
             long nowNs = System.nanoTime();
-            replayRestsUntilNs = nowNs + (long) ((nowNs - beganNs) * (wasReplayRoundWorthwhile ? REPLAY_SHARE_MIN : 1));
+            replayPausesUntilNs =
+                    nowNs + (long) ((nowNs - beganNs) * (wasReplayRoundWorthwhile ? REPLAY_SHARE_MIN : 1));
             replayWasteLeftBytes = slab.wasted();
         }
     }
@@ -211,9 +212,9 @@ public final class Defragmenter implements AutoCloseable {
     private void run() {
         try {
             while (!closed) {
-                sleeps = true;
+                isSleeping = true;
                 LockSupport.park(this);
-                sleeps = false;
+                isSleeping = false;
                 boolean isForced = isPurging && config.defrag().active();
                 if (isPurging || MemoryCeiling.PROCESS.isNear()) {
                     keyspace.trimEmptyDatabases();
@@ -253,7 +254,7 @@ public final class Defragmenter implements AutoCloseable {
             NativeHeap.trim();
         }
         releaseCaches.run();
-        var sparse = slab.evacuate(SHARE, Math.max(ROUND_BYTES_MIN, slab.used() / 8));
+        var sparse = slab.evacuate(SPARSE_SHARE_MAX, Math.max(ROUND_BYTES_MIN, slab.used() / 8));
         boolean worthwhile = sparse != null && walk(walked, sparse, isForReplay, isUrgent);
         slab.discardEmptyRegions();
         if (!worthwhile && isUrgent) {
@@ -286,10 +287,10 @@ public final class Defragmenter implements AutoCloseable {
         var freed = slab.cache();
         int emptied;
         try {
-            var walk = access.defragWalk(freed, evacuation, isForReplay ? () -> {} : () -> rest(began));
+            var walk = access.defragWalk(freed, evacuation, isForReplay ? () -> {} : () -> throttle(began));
             moveOtherBlocks.accept(evacuation);
             walk.run(() -> closed || !(config.defrag().active() || isUrgent));
-            add(walk, System.nanoTime() - began);
+            addToStatistics(walk, System.nanoTime() - began);
         } finally {
             freed.close();
             access.close();
@@ -302,7 +303,7 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     /// Pauses between two steps, to stay below the configured share of the processor.
-    private void rest(long beganNs) {
+    private void throttle(long beganNs) {
         long now = System.nanoTime();
         long worked = Math.min(now - resumedNs, WORK_NS_MAX);
         if (worked < WORK_NS) {
@@ -323,7 +324,7 @@ public final class Defragmenter implements AutoCloseable {
         resumedNs = System.nanoTime();
     }
 
-    private void add(DefragWalk walk, long tookNs) {
+    private void addToStatistics(DefragWalk walk, long tookNs) {
         var before = resetting ? Statistics.NONE : statistics;
         resetting = false;
         statistics = new Statistics(

@@ -27,7 +27,7 @@ public final class ElementIterator {
     private long value;
     private int encoding;
     private long nowMs;
-    private boolean hides;
+    private boolean hasExpiredFields;
     private int count;
     private boolean begun;
 
@@ -65,7 +65,7 @@ public final class ElementIterator {
     ElementIterator open(int kind, long value, long nowMs) {
         this.value = value;
         this.nowMs = nowMs;
-        hides = false;
+        hasExpiredFields = false;
         type = Encoding.type(kind);
         encoding = Encoding.of(kind);
         begun = false;
@@ -73,7 +73,7 @@ public final class ElementIterator {
         left = Long.MAX_VALUE;
         at = value;
         switch (encoding) {
-            case Encoding.LISTPACK -> count = Listpack.count(value) / step();
+            case Encoding.LISTPACK -> count = Listpack.count(value) / entriesPerElement();
             case Encoding.INTSET -> {
                 count = Intset.count(value);
                 index = -1;
@@ -85,9 +85,9 @@ public final class ElementIterator {
             case Encoding.TABLE -> openTable();
             case Encoding.TIMED_TABLE -> {
                 openTable();
-                hides = FieldTimes.earliest(value) <= nowMs;
-                if (hides) {
-                    count -= FieldTimes.due(value, nowMs);
+                hasExpiredFields = FieldTimes.earliest(value) <= nowMs;
+                if (hasExpiredFields) {
+                    count -= FieldTimes.countExpired(value, nowMs);
                 }
             }
             case Encoding.QUICKLIST -> {
@@ -196,7 +196,7 @@ public final class ElementIterator {
     public boolean next() {
         if (encoding == Encoding.LISTPACK) {
             if (begun) {
-                for (int i = 0; i < step() && at != 0; i++) {
+                for (int i = 0; i < entriesPerElement() && at != 0; i++) {
                     at = Listpack.next(at);
                 }
             } else {
@@ -222,10 +222,10 @@ public final class ElementIterator {
     }
 
     private boolean nextInTree() {
-        boolean there = begun ? cursor.next() : CountedTree.toFirst(root, cursor);
+        boolean hasMember = begun ? cursor.next() : CountedTree.toFirst(root, cursor);
         begun = true;
-        at = there ? cursor.item() : 0;
-        return there;
+        at = hasMember ? cursor.item() : 0;
+        return hasMember;
     }
 
     /// Goes to the element of a list at an index, which must exist, instead of calling [#next()].
@@ -240,7 +240,7 @@ public final class ElementIterator {
     }
 
     /// How many entries of a listpack belong to one element.
-    private int step() {
+    private int entriesPerElement() {
         return type == Type.HASH || type == Type.SORTED_SET ? 2 : 1;
     }
 
@@ -249,7 +249,7 @@ public final class ElementIterator {
             while (cell < cellsEnd) {
                 at = Segment.record(Memory.getLong(cell));
                 cell += 8;
-                if (at != 0 && !(hides && FieldTimes.isDue(at, nowMs))) {
+                if (at != 0 && !(hasExpiredFields && FieldTimes.isExpired(at, nowMs))) {
                     return true;
                 }
             }

@@ -13,10 +13,10 @@ import java.util.SplittableRandom;
 /// Adjacent keys are a random sample, because their position depends on the hash. Slots that another thread has locked
 /// are skipped, so that a caller that already holds a slot lock never waits.
 final class Eviction {
-    private static final int VAIN_MAX = 1000;
+    private static final int FAILURES_MAX = 1000;
 
-    /// Finding no key at all counts as this many vain attempts. It is repeated, because counts change meanwhile.
-    private static final int VAIN_IF_EMPTY = VAIN_MAX / 4;
+    /// Finding no key at all counts as this many failed attempts. It is repeated, because counts change meanwhile.
+    private static final int FAILURES_IF_EMPTY = FAILURES_MAX / 4;
 
     private static final int TRIES = 16;
     private static final int EVICTED_AT_ONCE = 16;
@@ -35,7 +35,7 @@ final class Eviction {
     private long keyBytes;
 
     /// About the number of keys in the largest slot.
-    private int largest;
+    private int largestSlotKeys;
 
     /// Whether the current run has met a slot that will soon be free, as all are when a snapshot begins.
     private boolean wasLockedBriefly;
@@ -72,23 +72,23 @@ final class Eviction {
     }
 
     /// Like [#run()], but without a time limit.
-    boolean runToTheEnd() {
+    boolean runWithoutDeadline() {
         return run(System.nanoTime() + FOREVER_NS);
     }
 
     private boolean run(long deadlineNs) {
         var policy = config.policy();
         int before = access.database();
-        int vain = policy == EvictionPolicy.NOEVICTION ? VAIN_MAX : 0;
+        int failures = policy == EvictionPolicy.NOEVICTION ? FAILURES_MAX : 0;
         int evicted = 0;
         keyBytes = 0;
         wasLockedBriefly = false;
         busySlot = -1;
         access.begin(chooseDatabase(policy), access.nowMs());
-        while (vain < VAIN_MAX && limit.isExceededExactly() && !access.isListenerBehind()) {
+        while (failures < FAILURES_MAX && limit.isExceededExactly() && !access.isListenerBehind()) {
             int slot = chooseSlot(policy.onlyVolatile() ? table.database().volatiles : table.database().counts);
             if (slot >= 0 && evictOne(slot, policy)) {
-                vain = 0;
+                failures = 0;
                 wasLockedBriefly = false;
                 evicted++;
                 if (keyBytes > KEY_BYTES_MAX && MemoryCeiling.PROCESS.isNear()) {
@@ -99,14 +99,15 @@ final class Eviction {
                     break;
                 }
             } else {
-                vain += slot < 0 ? VAIN_IF_EMPTY : 1;
-                if (vain < VAIN_MAX && (slot < 0 || vain % TRIES == 1)) { // rarely, because it counts all databases
+                failures += slot < 0 ? FAILURES_IF_EMPTY : 1;
+                // Choose another database only rarely, because that counts all of them.
+                if (failures < FAILURES_MAX && (slot < 0 || failures % TRIES == 1)) {
                     access.begin(chooseDatabase(policy), access.nowMs());
                 }
             }
         }
         access.begin(before, access.nowMs());
-        return vain < VAIN_MAX || wasLockedBriefly || !limit.isExceededExactly();
+        return failures < FAILURES_MAX || wasLockedBriefly || !limit.isExceededExactly();
     }
 
     /// Chooses a database at random, in proportion to the number of keys that can be evicted. If only one is in use, it
@@ -164,16 +165,16 @@ final class Eviction {
     int chooseSlot(SlotCounts counts) {
         for (int tries = 0; tries < TRIES; tries++) {
             int slot = random.nextInt(HashSlot.COUNT);
-            largest = Math.max(largest, counts.get(slot));
-            if (largest > 0 && random.nextInt(largest) < counts.get(slot)) {
+            largestSlotKeys = Math.max(largestSlotKeys, counts.get(slot));
+            if (largestSlotKeys > 0 && random.nextInt(largestSlotKeys) < counts.get(slot)) {
                 return slot;
             }
         }
         long size = 0;
-        largest = 0;
+        largestSlotKeys = 0;
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
             size += evictable(counts, slot);
-            largest = Math.max(largest, counts.get(slot));
+            largestSlotKeys = Math.max(largestSlotKeys, counts.get(slot));
         }
         long left = size == 0 ? 0 : random.nextLong(size);
         int chosen = -1;
@@ -215,7 +216,7 @@ final class Eviction {
         long worst = 0;
         long worstScore = Long.MIN_VALUE;
         boolean hasExpiry = false;
-        for (int looked = 0; looked < cells && samples > 0; looked++) {
+        for (int checked = 0; checked < cells && samples > 0; checked++) {
             long entry = Memory.getLong(Segment.bucketAddress(word, 0) + cell * 8L);
             long record = Segment.record(entry);
             hasExpiry |= record != 0 && KeyRecord.expires(record);
@@ -266,6 +267,6 @@ final class Eviction {
         }
         return policy == EvictionPolicy.VOLATILE_TTL
                 ? -KeyRecord.expiresAt(record)
-                : KeyRecord.idleSeconds(record, access.clock());
+                : KeyRecord.idleSeconds(record, access.usageMark());
     }
 }

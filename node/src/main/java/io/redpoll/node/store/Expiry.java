@@ -33,10 +33,10 @@ final class Expiry {
 
     /// The work of removing a key, in steps of 100 ns. One call spends [ValueWork#BRIEF_STEPS_MAX] on a slot,
     /// because event loops wait for its lock.
-    private static final int STEPS_OF_A_KEY = 10;
+    private static final int STEPS_PER_KEY = 10;
 
     /// So one call removes at most 4 MB of names from a slot, and the journal can apply back-pressure.
-    private static final int NAME_BYTES_IN_A_STEP = 40;
+    private static final int NAME_BYTES_PER_STEP = 40;
 
     private final Databases databases;
     private final RecordAccess access;
@@ -141,7 +141,7 @@ final class Expiry {
                 continue;
             }
             if (stepsLeft > 0 && KeyRecord.isExpired(record, nowMs)) {
-                stepsLeft -= STEPS_OF_A_KEY + KeyRecord.keyLength(record) / NAME_BYTES_IN_A_STEP;
+                stepsLeft -= STEPS_PER_KEY + KeyRecord.keyLength(record) / NAME_BYTES_PER_STEP;
                 stepsLeft -= table.snapshotSteps(word, record);
                 due[count++] = entry;
                 continue;

@@ -41,7 +41,7 @@ final class FieldExpiry implements FieldNames {
     /// @param max about how many fields to remove, or [#ALL]; the fields of one segment may exceed the limit
     /// @return the hash's record; 0 if the hash was removed
     long remove(Slice key, long record, long max) {
-        table.prepare();
+        table.beforeChange();
         long home = KeyRecord.valueAddress(record);
         members.open(home);
         work = 0;
@@ -57,7 +57,7 @@ final class FieldExpiry implements FieldNames {
                     if (max != ALL && !RecordAccess.hasRoomToReport(bytes)) {
                         break;
                     }
-                    access.removing(key, this, count == members.count());
+                    access.removingFields(key, this, count == members.count());
                     reportedBytes += bytes;
                     work += count + bytes / BYTES_PER_FIELD;
                 }

@@ -45,13 +45,13 @@ final class FieldTimes {
     }
 
     /// Whether a field has expired.
-    static boolean isDue(long record, long nowMs) {
+    static boolean isExpired(long record, long nowMs) {
         return MemberRecord.hasWord(record) && MemberRecord.word(record) <= nowMs;
     }
 
     /// Number of fields that have expired. Corrects lower bounds that are too early, because on a replica nothing else
     /// does.
-    static int due(long home, long nowMs) {
+    static int countExpired(long home, long nowMs) {
         long root = MemberTable.root(home);
         int due = 0;
         long earliest = ExpiryTime.NEVER;
@@ -59,7 +59,7 @@ final class FieldTimes {
         do {
             long segment = SegmentedHashTable.at(root, position);
             if (Segment.earliest(segment) <= nowMs) {
-                due += dueIn(segment, nowMs);
+                due += countExpiredIn(segment, nowMs);
             }
             earliest = Math.min(earliest, Segment.earliest(segment));
             position = Segment.end(segment);
@@ -69,14 +69,14 @@ final class FieldTimes {
     }
 
     /// Whether more than `max` fields have expired.
-    static boolean isMoreDue(long home, long nowMs, int max) {
+    static boolean hasMoreExpiredThan(long home, long nowMs, int max) {
         long root = MemberTable.root(home);
         int due = 0;
         long position = 0;
         do {
             long segment = SegmentedHashTable.at(root, position);
             if (Segment.earliest(segment) <= nowMs) {
-                due += dueIn(segment, nowMs);
+                due += countExpiredIn(segment, nowMs);
             }
             position = Segment.end(segment);
         } while (position != 0 && due <= max);
@@ -94,7 +94,7 @@ final class FieldTimes {
             long end = cell + Segment.bucketBytes(Segment.buckets(segment));
             for (; cell < end; cell += 8) {
                 long record = Segment.record(Memory.getLong(cell));
-                if (record != 0 && !isDue(record, nowMs)) {
+                if (record != 0 && !isExpired(record, nowMs)) {
                     return true;
                 }
                 seen++;
@@ -104,7 +104,7 @@ final class FieldTimes {
         return false;
     }
 
-    private static int dueIn(long segment, long nowMs) {
+    private static int countExpiredIn(long segment, long nowMs) {
         int due = 0;
         long earliest = ExpiryTime.NEVER;
         long cell = Segment.bucketAddress(segment, 0);
@@ -113,7 +113,7 @@ final class FieldTimes {
             long record = Segment.record(Memory.getLong(cell));
             if (record != 0 && MemberRecord.hasWord(record)) {
                 earliest = Math.min(earliest, MemberRecord.word(record));
-                due += isDue(record, nowMs) ? 1 : 0;
+                due += isExpired(record, nowMs) ? 1 : 0;
             }
         }
         Segment.setEarliest(segment, earliest);

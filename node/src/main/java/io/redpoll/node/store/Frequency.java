@@ -37,7 +37,7 @@ final class Frequency {
     /// @param now the result of [#initial(long)] for the current time
     /// @param decayMinutes minutes without use after which the counter is decremented; 0 for never
     /// @param logFactor the larger it is, the more slowly the counter grows
-    static int used(int mark, int now, int decayMinutes, int logFactor) {
+    static int afterUse(int mark, int now, int decayMinutes, int logFactor) {
         int count = count(mark, now, decayMinutes);
         if (count < COUNT_MAX) {
             double above = Math.max(0, count - INITIAL);

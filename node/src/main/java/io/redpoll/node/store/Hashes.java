@@ -26,7 +26,7 @@ public final class Hashes {
     private static final int DRAWS_MAX = 128;
 
     /// The most fields that [#randomMember()] collects in the heap.
-    private static final int LIVING_MAX = 32_768;
+    private static final int UNEXPIRED_MAX = 32_768;
 
     /// Receives fields of a hash, one after another; the slices are valid during the call only.
     @FunctionalInterface
@@ -36,11 +36,11 @@ public final class Hashes {
 
     /// A command removes up to this many expired fields on its event loop; if there are more, it moves to a worker
     /// thread. Removing a field takes a few hundred nanoseconds.
-    private static final int DUE_AT_ONCE_MAX = 1000;
+    private static final int REMOVED_ON_LOOP_MAX = 1000;
 
     /// A command that must check more fields than this, to find those that have not expired, moves to a worker thread.
     /// Checking a field takes a few tens of nanoseconds.
-    private static final int SEEN_ON_LOOP_MAX = 50_000;
+    private static final int CHECKED_ON_LOOP_MAX = 50_000;
 
     private final RecordAccess access;
     private final KeyTable table;
@@ -58,13 +58,13 @@ public final class Hashes {
     // The key of the opened hash.
     private Slice key = new Slice();
     private long record;
-    private boolean hides;
+    private boolean hasExpiredFields;
 
     /// Whether the hash was opened for reading.
     private boolean isRead;
 
     /// The records of the fields that have not expired; null unless [#randomMember()] needed them.
-    private long @Nullable [] living;
+    private long @Nullable [] unexpired;
 
     private int changes;
 
@@ -83,7 +83,7 @@ public final class Hashes {
     public boolean open(Slice newKey) {
         boolean exists = open(newKey, access.read(newKey, Type.HASH));
         isRead = true;
-        if (hides && !isAnyLeft()) {
+        if (hasExpiredFields && !isAnyLeft()) {
             record = 0;
             return false;
         }
@@ -96,23 +96,23 @@ public final class Hashes {
     public boolean claim(Slice newKey) {
         changes = 0;
         boolean exists = open(newKey, access.claim(newKey, Type.HASH));
-        return hides ? claimWithoutDue() : exists;
+        return hasExpiredFields ? removeExpiredAndReopen() : exists;
     }
 
     /// Whether at least one field has not expired. Usually, such a field is among the first ones that are checked.
     private boolean isAnyLeft() {
         if (members.count() > FieldTimes.count(home())
-                || FieldTimes.isAnyLeft(home(), access.nowMs(), SEEN_ON_LOOP_MAX)) {
+                || FieldTimes.isAnyLeft(home(), access.nowMs(), CHECKED_ON_LOOP_MAX)) {
             return true;
         }
-        if (members.count() > SEEN_ON_LOOP_MAX) {
+        if (members.count() > CHECKED_ON_LOOP_MAX) {
             access.removingMany();
         }
         return FieldTimes.isAnyLeft(home(), access.nowMs(), Integer.MAX_VALUE);
     }
 
-    private boolean claimWithoutDue() {
-        if (FieldTimes.isMoreDue(home(), access.nowMs(), DUE_AT_ONCE_MAX)) {
+    private boolean removeExpiredAndReopen() {
+        if (FieldTimes.hasMoreExpiredThan(home(), access.nowMs(), REMOVED_ON_LOOP_MAX)) {
             access.removingMany();
         }
         long left = fieldExpiry.remove(key, record, FieldExpiry.ALL);
@@ -125,9 +125,9 @@ public final class Hashes {
     private boolean open(Slice newKey, long found) {
         key = newKey;
         record = found;
-        hides = false;
+        hasExpiredFields = false;
         isRead = false;
-        living = null;
+        unexpired = null;
         search.reset();
         if (found == 0) {
             return false;
@@ -135,7 +135,7 @@ public final class Hashes {
         int kind = KeyRecord.kind(found);
         if (kind != PACKED) {
             members.open(KeyRecord.valueAddress(found));
-            hides = kind == TIMED && FieldTimes.earliest(KeyRecord.valueAddress(found)) <= access.nowMs();
+            hasExpiredFields = kind == TIMED && FieldTimes.earliest(KeyRecord.valueAddress(found)) <= access.nowMs();
         }
         return true;
     }
@@ -160,13 +160,13 @@ public final class Hashes {
         if (isPacked()) {
             return Listpack.count(packed()) / 2;
         }
-        if (!hides) {
+        if (!hasExpiredFields) {
             return members.count();
         }
-        if (isRead && members.count() > SEEN_ON_LOOP_MAX) {
+        if (isRead && members.count() > CHECKED_ON_LOOP_MAX) {
             access.removingMany();
         }
-        return members.count() - FieldTimes.due(home(), access.nowMs());
+        return members.count() - FieldTimes.countExpired(home(), access.nowMs());
     }
 
     /// The value of a field, valid until the next call; null if there is none.
@@ -189,7 +189,7 @@ public final class Hashes {
     /// The record of a field that has not expired, or 0.
     private long member(Slice name) {
         long member = members.find(name);
-        return hides && member != 0 && FieldTimes.isDue(member, access.nowMs()) ? 0 : member;
+        return hasExpiredFields && member != 0 && FieldTimes.isExpired(member, access.nowMs()) ? 0 : member;
     }
 
     /// When a field expires, in milliseconds since 1970; -1 if it does not expire, -2 if there is no such field.
@@ -224,7 +224,7 @@ public final class Hashes {
         long home = KeyRecord.valueAddress(record);
         if (KeyRecord.encoding(record) == Encoding.TIMED_TABLE
                 && FieldTimes.earliest(home) <= access.nowMs()
-                && MemberTable.count(home) > SEEN_ON_LOOP_MAX) {
+                && MemberTable.count(home) > CHECKED_ON_LOOP_MAX) {
             access.removingMany();
         }
     }
@@ -235,35 +235,35 @@ public final class Hashes {
             long entry = Listpack.seek(packed(), 2L * random.nextInt(count()));
             visitor.visit(fieldText.of(entry), valueText.of(Listpack.next(entry)));
         } else {
-            show(hides ? randomMember() : members.random(), visitor);
+            visitField(hasExpiredFields ? randomMember() : members.random(), visitor);
         }
     }
 
     /// A random field that has not expired. If most fields have expired, collects the remaining ones once and picks
     /// from them, or from a random sample if there are many.
     private long randomMember() {
-        for (int draw = 0; living == null && draw < DRAWS_MAX; draw++) {
+        for (int draw = 0; unexpired == null && draw < DRAWS_MAX; draw++) {
             long member = members.random();
-            if (!FieldTimes.isDue(member, access.nowMs())) {
+            if (!FieldTimes.isExpired(member, access.nowMs())) {
                 return member;
             }
         }
-        var records = living;
+        var records = unexpired;
         if (records == null) {
             int count = count();
-            records = new long[Math.min(count, LIVING_MAX)];
+            records = new long[Math.min(count, UNEXPIRED_MAX)];
             var all = elements();
             for (int i = 0; i < records.length && all.next(); count--) {
                 if (random.nextInt(count) < records.length - i) {
                     records[i++] = all.member();
                 }
             }
-            living = records;
+            unexpired = records;
         }
         return records[random.nextInt(records.length)];
     }
 
-    private void show(long member, FieldVisitor visitor) {
+    private void visitField(long member, FieldVisitor visitor) {
         visitor.visit(MemberRecord.name(member, field), MemberRecord.value(member, value));
     }
 
@@ -280,13 +280,13 @@ public final class Hashes {
             }
             return 0;
         }
-        LongPredicate shown = member -> {
-            if (!(hides && FieldTimes.isDue(member, access.nowMs()))) {
-                show(member, visitor);
+        LongPredicate visitIfUnexpired = member -> {
+            if (!(hasExpiredFields && FieldTimes.isExpired(member, access.nowMs()))) {
+                visitField(member, visitor);
             }
             return true;
         };
-        return members.scan(cursor, count, shown);
+        return members.scan(cursor, count, visitIfUnexpired);
     }
 
     /// Sets a field of the current hash, without an expiry time.
@@ -381,12 +381,12 @@ public final class Hashes {
             MemberRecord.setWord(written, at);
         } else {
             FieldTimes.setCount(home(), FieldTimes.count(home()) - 1);
-            untimeWithoutTimed();
+            convertIfNoFieldExpires();
         }
     }
 
     /// Converts the hash to the encoding without expiry times, if no field has an expiry time any more.
-    private void untimeWithoutTimed() {
+    private void convertIfNoFieldExpires() {
         if (FieldTimes.count(home()) == 0) {
             record = table.convert(record, TABLE, MemberTable.HOME_BYTES);
             members.open(home());
@@ -427,7 +427,7 @@ public final class Hashes {
         changes++;
         members.replace(members.find(name), name, MemberRecord.VALUE);
         FieldTimes.setCount(home(), FieldTimes.count(home()) - 1);
-        untimeWithoutTimed();
+        convertIfNoFieldExpires();
         return true;
     }
 
@@ -463,7 +463,7 @@ public final class Hashes {
             }
             if (MemberRecord.hasWord(member)) {
                 members.removeTimed();
-                untimeWithoutTimed();
+                convertIfNoFieldExpires();
             } else {
                 members.remove();
             }
@@ -487,13 +487,13 @@ public final class Hashes {
         }
         access.changed(key, event);
         if (more != null) {
-            access.tell(key, more);
+            access.reportEvent(key, more);
         }
         if (count() == 0) {
             table.find(key);
             table.remove();
             record = 0;
-            access.tell(key, Event.DEL);
+            access.reportEvent(key, Event.DEL);
         }
     }
 }

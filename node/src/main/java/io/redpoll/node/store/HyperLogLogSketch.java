@@ -74,7 +74,7 @@ final class HyperLogLogSketch {
     private boolean differsFromJournal;
 
     /// Whether the bytes look like a HyperLogLog. The registers are not checked.
-    static boolean isOne(long address, int length) {
+    static boolean isSketch(long address, int length) {
         if (length < HEADER_BYTES || Memory.getInt(address) != MAGIC) {
             return false;
         }
@@ -313,10 +313,10 @@ final class HyperLogLogSketch {
 
     /// Merges a sketch into `registers`, an array with one byte for each register: each keeps the larger of the two
     /// values.
-    static void gather(long address, int length, long registers) {
+    static void mergeInto(long address, int length, long registers) {
         if (isDense(address)) {
             for (int i = 0; i < REGISTERS; i += 8) {
-                long eight = eightDense(address + HEADER_BYTES, i);
+                long eight = eightDenseRegisters(address + HEADER_BYTES, i);
                 for (int k = 0; k < 8; k++) {
                     raiseByte(registers + i + k, (int) (eight >>> (6 * k)) & 63);
                 }
@@ -343,7 +343,7 @@ final class HyperLogLogSketch {
     }
 
     /// Eight registers from `register` on, which must be a multiple of eight, the first one in the lowest bits.
-    private static long eightDense(long registers, int register) {
+    private static long eightDenseRegisters(long registers, int register) {
         long at = registers + register * 6 / 8;
         return (Memory.getInt(at) & 0xffff_ffffL) | ((Memory.getShort(at + 4) & 0xffffL) << 32);
     }
@@ -358,7 +358,7 @@ final class HyperLogLogSketch {
     static void count(long address, int length, int[] histogram) {
         if (isDense(address)) {
             for (int i = 0; i < REGISTERS; i += 8) {
-                long eight = eightDense(address + HEADER_BYTES, i);
+                long eight = eightDenseRegisters(address + HEADER_BYTES, i);
                 for (int k = 0; k < 8; k++) {
                     histogram[(int) (eight >>> (6 * k)) & 63]++;
                 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// Every method needs the locks of the keys' slots. They throw a [WrongTypeException] if a key has another type, and an
 /// [InvalidHyperLogLogException] if the string is not a valid HyperLogLog; nothing was changed then.
 public final class HyperLogLogs {
-    private static final int CODES_SKIPPED_IN_A_STEP = 150;
+    private static final int CODES_SKIPPED_PER_STEP = 150;
 
     private final RecordAccess access;
     private final KeyTable table;
@@ -34,7 +34,7 @@ public final class HyperLogLogs {
     /// The registers if the string is a HyperLogLog; otherwise the string itself. Needs no lock.
     public static Slice withoutCachedCount(Slice string) {
         int header = HyperLogLogSketch.HEADER_BYTES;
-        return HyperLogLogSketch.isOne(string.address(), string.length())
+        return HyperLogLogSketch.isSketch(string.address(), string.length())
                 ? new Slice().point(string.address() + header, string.length() - header)
                 : string;
     }
@@ -70,7 +70,7 @@ public final class HyperLogLogs {
             return 0;
         }
         long grownBytes = Math.min(sketch.length() + 3 * count, sketch.sparseBytesMax());
-        return count * Math.max(sketch.length(), grownBytes) / CODES_SKIPPED_IN_A_STEP;
+        return count * Math.max(sketch.length(), grownBytes) / CODES_SKIPPED_PER_STEP;
     }
 
     /// Adds an element to the open key.
@@ -127,7 +127,7 @@ public final class HyperLogLogs {
         long counted = count(record);
         long address = KeyRecord.valueAddress(record);
         if (HyperLogLogSketch.cardinality(address) < 0) {
-            table.prepare();
+            table.beforeChange();
             HyperLogLogSketch.setCardinality(address, counted);
             int at = HyperLogLogSketch.CARDINALITY_AT;
             access.cached(key, at, view.point(address + at, Long.BYTES));
@@ -153,7 +153,7 @@ public final class HyperLogLogs {
         if (record != 0) {
             long address = KeyRecord.valueAddress(record);
             isDense |= HyperLogLogSketch.isDense(address);
-            HyperLogLogSketch.gather(address, KeyRecord.valueLength(record), registers);
+            HyperLogLogSketch.mergeInto(address, KeyRecord.valueLength(record), registers);
         }
     }
 
@@ -242,7 +242,7 @@ public final class HyperLogLogs {
     }
 
     private static void requireSketch(long record) {
-        if (!HyperLogLogSketch.isOne(KeyRecord.valueAddress(record), KeyRecord.valueLength(record))) {
+        if (!HyperLogLogSketch.isSketch(KeyRecord.valueAddress(record), KeyRecord.valueLength(record))) {
             throw InvalidHyperLogLogException.NONE;
         }
     }

@@ -30,8 +30,8 @@ final class KeyRecord {
     /// The current snapshot has this record already, or does not need it because the record is newer.
     private static final long HANDED_OVER = 1 << 11;
     private static final int HEADER_BYTES = 8;
-    private static final int CLOCK_SHIFT = 40;
-    static final int CLOCK_MASK = 0xff_ffff;
+    private static final int USAGE_MARK_SHIFT = 40;
+    static final int USAGE_MARK_MASK = 0xff_ffff;
     private static final int SECONDS_PER_DAY = 24 * 3600;
 
     private KeyRecord() {}
@@ -80,9 +80,9 @@ final class KeyRecord {
         return (header(record) & HANDED_OVER) != 0;
     }
 
-    static void setHandedOver(long record, boolean is) {
+    static void setHandedOver(long record, boolean isHandedOver) {
         long header = header(record);
-        Memory.putLong(record, is ? header | HANDED_OVER : header & ~HANDED_OVER);
+        Memory.putLong(record, isHandedOver ? header | HANDED_OVER : header & ~HANDED_OVER);
     }
 
     static boolean isExpired(long record, long nowMs) {
@@ -170,7 +170,7 @@ final class KeyRecord {
             int valueLength,
             long expiresAtMs,
             long capacity,
-            int clock) {
+            int usageMark) {
         boolean isLong = (options & LONG) != 0;
         long at = record + HEADER_BYTES;
         Memory.putLong(
@@ -179,7 +179,7 @@ final class KeyRecord {
                         | options
                         | ((keyLength & 0xffffL) << 16)
                         | (isLong ? 0 : ((long) valueLength << 32))
-                        | ((long) (clock & CLOCK_MASK) << CLOCK_SHIFT));
+                        | ((long) (usageMark & USAGE_MARK_MASK) << USAGE_MARK_SHIFT));
         if ((options & EXPIRES) != 0) {
             Memory.putLong(at, expiresAtMs);
             at += 8;
@@ -204,31 +204,33 @@ final class KeyRecord {
     }
 
     /// When the key was last used, in seconds modulo 2²⁴.
-    static int clock(long record) {
-        return (int) (header(record) >>> CLOCK_SHIFT);
+    static int usageMark(long record) {
+        return (int) (header(record) >>> USAGE_MARK_SHIFT);
     }
 
     /// Marks the record as used. Writes only if the time has changed.
-    static void use(long record, int clock) {
+    static void setUsageMark(long record, int usageMark) {
         long header = header(record);
-        if ((int) (header >>> CLOCK_SHIFT) != clock) {
-            Memory.putLong(record, (header & ~((long) CLOCK_MASK << CLOCK_SHIFT)) | ((long) clock << CLOCK_SHIFT));
+        if ((int) (header >>> USAGE_MARK_SHIFT) != usageMark) {
+            Memory.putLong(
+                    record,
+                    (header & ~((long) USAGE_MARK_MASK << USAGE_MARK_SHIFT)) | ((long) usageMark << USAGE_MARK_SHIFT));
         }
     }
 
-    static int clockOf(long nowMs) {
-        return (int) ((nowMs / 1000) & CLOCK_MASK);
+    static int usageMarkAt(long nowMs) {
+        return (int) ((nowMs / 1000) & USAGE_MARK_MASK);
     }
 
-    /// Whole seconds from the last use to `clock`; correct up to 193 days.
-    static int idleSeconds(long record, int clock) {
-        return secondsBetween(clock(record), clock);
+    /// Whole seconds from the last use to `usageMark`; correct up to 193 days.
+    static int idleSeconds(long record, int usageMark) {
+        return secondsBetween(usageMark(record), usageMark);
     }
 
     /// Whole seconds from one time to another, both modulo 2²⁴; 0 if the clock was set back by up to a day meanwhile.
     static int secondsBetween(int from, int to) {
-        int seconds = (to - from) & CLOCK_MASK;
-        return seconds > CLOCK_MASK - SECONDS_PER_DAY ? 0 : seconds;
+        int seconds = (to - from) & USAGE_MARK_MASK;
+        return seconds > USAGE_MARK_MASK - SECONDS_PER_DAY ? 0 : seconds;
     }
 
     private static int keyOffset(long header) {

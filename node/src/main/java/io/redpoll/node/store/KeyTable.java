@@ -55,7 +55,7 @@ final class KeyTable {
         return database;
     }
 
-    void choose(Database database) {
+    void select(Database database) {
         this.database = database;
     }
 
@@ -129,7 +129,7 @@ final class KeyTable {
         return databases.snapshot() != null;
     }
 
-    /// An estimate of the work of [#prepare()]; 0 if no snapshot needs the found record.
+    /// An estimate of the work of [#beforeChange()]; 0 if no snapshot needs the found record.
     long snapshotSteps() {
         return snapshotSteps(segment, found);
     }
@@ -142,7 +142,7 @@ final class KeyTable {
 
     /// Passes the found record to the snapshot in progress, unless the snapshot already has it. Call it before anything
     /// in the record changes.
-    void prepare() {
+    void beforeChange() {
         var snapshot = databases.snapshot();
         if (snapshot != null && found != 0) {
             if (exporter == null) {
@@ -154,7 +154,7 @@ final class KeyTable {
 
     /// Marks a record in the found segment so that it is not part of a snapshot: it is new, or its old state was
     /// already saved.
-    private void keepOut(long record) {
+    private void excludeFromSnapshot(long record) {
         found = record;
         var snapshot = databases.snapshot();
         if (snapshot != null) {
@@ -171,14 +171,14 @@ final class KeyTable {
         boolean expires = expiresAtMs != ExpiryTime.NONE;
         long options = KeyRecord.options(keyLength, valueLength, expires, false);
         long record = cache.allocate(KeyRecord.bytes(options, keyLength, valueLength));
-        KeyRecord.write(record, kind, options, keyLength, valueLength, expiresAtMs, 0, access.clock());
+        KeyRecord.write(record, kind, options, keyLength, valueLength, expiresAtMs, 0, access.usageMark());
         Memory.copy(key.address(), KeyRecord.keyAddress(record), keyLength);
 
-        segment = segments.room(database.words.get(slot), key.hash(), databases.version());
+        segment = segments.segmentWithRoom(database.words.get(slot), key.hash(), databases.version());
         database.words.set(slot, segments.root());
         Segment.insert(segment, Segment.tag(segment, key.hash()), record);
         Segment.setCount(segment, Segment.count(segment) + 1);
-        keepOut(record);
+        excludeFromSnapshot(record);
         database.counts.add(slot, 1);
         countTimed(0, Encoding.of(kind));
         if (expires) {
@@ -192,9 +192,9 @@ final class KeyTable {
     /// Changes the type, length and expiry time of the found record. The caller must write the value's bytes.
     long replace(long record, Slice key, int kind, long newLength, long expiresAtMs) {
         int valueLength = KeyRecord.checkedLength(newLength);
-        prepare();
+        beforeChange();
         reclaimer.freeValue(cache, record);
-        int clock = KeyRecord.clock(record);
+        int usageMark = KeyRecord.usageMark(record);
         int keyLength = key.length();
         boolean expires = expiresAtMs != ExpiryTime.NONE;
         countExpiry(KeyRecord.expires(record), expires);
@@ -205,10 +205,10 @@ final class KeyTable {
         long written = record;
         if ((before & KeyRecord.SPARE) != 0 || SizeClass.of(bytes) != SizeClass.of(KeyRecord.bytes(record))) {
             written = cache.allocate(bytes);
-            exchange(record, written);
+            replaceBlock(record, written);
         }
-        KeyRecord.write(written, kind, options, keyLength, valueLength, expiresAtMs, 0, clock);
-        keepOut(written);
+        KeyRecord.write(written, kind, options, keyLength, valueLength, expiresAtMs, 0, usageMark);
+        excludeFromSnapshot(written);
         if (written != record || options != before) {
             Memory.copy(key.address(), KeyRecord.keyAddress(written), keyLength);
         }
@@ -237,7 +237,7 @@ final class KeyTable {
         if (!fits || (hasSpare && isCopiedWithoutSpare(record, valueLength))) {
             access.copying(record);
         }
-        prepare();
+        beforeChange();
         if (fits) {
             KeyRecord.setValueLength(record, valueLength);
             return record;
@@ -262,13 +262,13 @@ final class KeyTable {
                 valueLength,
                 KeyRecord.expiresAt(record),
                 bytes,
-                KeyRecord.clock(record));
+                KeyRecord.usageMark(record));
         Memory.copy(
                 KeyRecord.keyAddress(record),
                 KeyRecord.keyAddress(written),
                 keyLength + (long) Math.min(valueLength, KeyRecord.valueLength(record)));
-        keepOut(written);
-        exchange(record, written);
+        excludeFromSnapshot(written);
+        replaceBlock(record, written);
         return written;
     }
 
@@ -303,7 +303,7 @@ final class KeyTable {
         if (KeyRecord.expires(record) != expires) {
             access.copying(record);
         }
-        prepare();
+        beforeChange();
         countExpiry(KeyRecord.expires(record), expires);
         if (KeyRecord.expires(record) && expires) {
             KeyRecord.setExpiresAt(record, expiresAtMs);
@@ -313,11 +313,11 @@ final class KeyTable {
             long options = KeyRecord.options(keyLength, valueLength, expires, false);
             long written = cache.allocate(KeyRecord.bytes(options, keyLength, valueLength));
             int kind = KeyRecord.kind(record);
-            int clock = KeyRecord.clock(record);
-            KeyRecord.write(written, kind, options, keyLength, valueLength, expiresAtMs, 0, clock);
+            int usageMark = KeyRecord.usageMark(record);
+            KeyRecord.write(written, kind, options, keyLength, valueLength, expiresAtMs, 0, usageMark);
             Memory.copy(KeyRecord.keyAddress(record), KeyRecord.keyAddress(written), keyLength + (long) valueLength);
-            keepOut(written);
-            exchange(record, written);
+            excludeFromSnapshot(written);
+            replaceBlock(record, written);
         }
         if (expires) {
             expectKeyExpiry(expiresAtMs);
@@ -326,13 +326,13 @@ final class KeyTable {
 
     /// Removes the found record and its value.
     void remove() {
-        prepare();
+        beforeChange();
         reclaimer.freeValue(cache, Segment.record(Memory.getLong(cell)));
         removeMoved();
     }
 
     /// Removes the found record, but not the data that its value refers to, because that belongs to another record now.
-    /// [#prepare()] must have been called.
+    /// [#beforeChange()] must have been called.
     void removeMoved() {
         long record = Segment.record(Memory.getLong(cell));
         Segment.remove(segment, cell);
@@ -353,7 +353,7 @@ final class KeyTable {
     }
 
     /// Replaces the block of the found entry by another one, and frees the old block.
-    private void exchange(long record, long written) {
+    private void replaceBlock(long record, long written) {
         Segment.exchange(cell, written);
         cache.free(record, KeyRecord.bytes(record));
     }

@@ -28,15 +28,15 @@ public final class Keys {
     }
 
     public boolean exists(Slice key) {
-        return access.look(key) != 0;
+        return access.readWithoutTouch(key) != 0;
     }
 
     /// Like [#exists(Slice)], but in any database. The current database of the access does not change.
     public boolean existsIn(int database, Slice key) {
-        int here = access.database();
-        access.choose(database);
+        int currentDatabase = access.database();
+        access.select(database);
         boolean exists = peek(key) != 0;
-        access.choose(here);
+        access.select(currentDatabase);
         return exists;
     }
 
@@ -52,14 +52,14 @@ public final class Keys {
 
     /// The type of the key's value, one of the numbers in [Type]. Does not count as a use.
     public int type(Slice key) {
-        long record = access.look(key);
+        long record = access.readWithoutTouch(key);
         return record == 0 ? Type.NONE : KeyRecord.type(record);
     }
 
     /// When the key expires, in milliseconds since 1970; -1 if it does not expire, -2 if there is no key. Does not
     /// count as a use.
     public long expiresAt(Slice key) {
-        long record = access.look(key);
+        long record = access.readWithoutTouch(key);
         return record == 0 ? -2 : KeyRecord.expiresAt(record);
     }
 
@@ -185,7 +185,7 @@ public final class Keys {
         Memory.copy(KeyRecord.valueAddress(source), KeyRecord.valueAddress(target), KeyRecord.valueLength(source));
         table.expectFields(target);
         table.find(from);
-        table.prepare();
+        table.beforeChange();
         table.removeMoved();
         access.changed(from, Event.RENAME_FROM);
         access.changed(to, Event.RENAME_TO);
@@ -204,11 +204,11 @@ public final class Keys {
         assert toDatabase != access.database() || !from.sameAs(to) : "a key is copied to itself";
         access.copying(source);
         long expiresAt = KeyRecord.expiresAt(source);
-        int here = access.database();
-        access.choose(toDatabase);
+        int currentDatabase = access.database();
+        access.select(toDatabase);
         put(to, KeyRecord.kind(source), KeyRecord.valueAddress(source), KeyRecord.valueLength(source), expiresAt);
         access.changed(to, Event.COPY_TO);
-        access.choose(here);
+        access.select(currentDatabase);
         return true;
     }
 
@@ -219,29 +219,29 @@ public final class Keys {
         if (access.claim(key) == 0) {
             return false;
         }
-        int here = access.database();
-        access.choose(toDatabase);
+        int currentDatabase = access.database();
+        access.select(toDatabase);
         boolean isFree = access.claim(key) == 0;
-        access.choose(here);
+        access.select(currentDatabase);
         if (!isFree) {
             return false;
         }
         long source = table.find(key);
         access.copying(source);
-        table.prepare();
-        access.choose(toDatabase);
+        table.beforeChange();
+        access.select(toDatabase);
         table.find(key);
         int length = KeyRecord.valueLength(source);
         long target = table.create(key, KeyRecord.kind(source), length, KeyRecord.expiresAt(source));
         Memory.copy(KeyRecord.valueAddress(source), KeyRecord.valueAddress(target), length);
         table.expectFields(target);
-        access.choose(here);
+        access.select(currentDatabase);
         table.find(key);
         table.removeMoved();
         access.changed(key, Event.MOVE_FROM);
-        access.choose(toDatabase);
+        access.select(toDatabase);
         access.changed(key, Event.MOVE_TO);
-        access.choose(here);
+        access.select(currentDatabase);
         return true;
     }
 
@@ -293,7 +293,7 @@ public final class Keys {
     public void idle(Slice key, long seconds) {
         long record = peek(key);
         if (record != 0 && !access.countsUses()) {
-            KeyRecord.use(record, (int) (access.clock() - seconds) & KeyRecord.CLOCK_MASK);
+            KeyRecord.setUsageMark(record, (int) (access.usageMark() - seconds) & KeyRecord.USAGE_MARK_MASK);
         }
     }
 
@@ -301,24 +301,24 @@ public final class Keys {
     public void frequency(Slice key, int count) {
         long record = peek(key);
         if (record != 0 && access.countsUses()) {
-            KeyRecord.use(record, Frequency.of(access.clock(), count));
+            KeyRecord.setUsageMark(record, Frequency.of(access.usageMark(), count));
         }
     }
 
     /// Marks the key as used now, even if reads currently do not mark keys; returns whether it exists.
     public boolean touch(Slice key) {
-        long record = access.look(key);
+        long record = access.readWithoutTouch(key);
         if (record == 0) {
             return false;
         }
-        KeyRecord.use(record, access.used(record));
+        KeyRecord.setUsageMark(record, access.usageMarkAfterUse(record));
         return true;
     }
 
     /// Whole seconds since the key was read or written; -1 if there is no key.
     public long idleSeconds(Slice key) {
         long record = peek(key);
-        return record == 0 ? -1 : KeyRecord.idleSeconds(record, access.clock());
+        return record == 0 ? -1 : KeyRecord.idleSeconds(record, access.usageMark());
     }
 
     /// Passes a random key to the visitor; all are about equally likely. Takes the lock itself, so the caller must hold
@@ -338,11 +338,11 @@ public final class Keys {
     }
 
     /// Like [#scan(long, int, Visitor)], from a position in a slot that the caller has locked. Ends before the first
-    /// slot for which `mayGoOn` is false or whose lock another thread holds.
+    /// slot for which `mayContinue` is false or whose lock another thread holds.
     ///
     /// @return the cursor to continue with; −1 at the end
-    public long scanFrom(int slot, long position, int count, IntPredicate mayGoOn, Visitor visitor) {
-        return scan.from(slot, position, count, mayGoOn, visitor);
+    public long scanFrom(int slot, long position, int count, IntPredicate mayContinue, Visitor visitor) {
+        return scan.scanFrom(slot, position, count, mayContinue, visitor);
     }
 
     /// Number of keys in the database: see [Keyspace#size(int)].
@@ -367,10 +367,10 @@ public final class Keys {
 
     /// Passes at most `max` keys of a slot to the visitor; returns how many.
     public int keysInSlot(int slot, int max, Visitor visitor) {
-        return scan.some(slot, max, visitor);
+        return scan.keysInSlot(slot, max, visitor);
     }
 
-    /// Like [RecordAccess#look(Slice)], but without statistics and events.
+    /// Like [RecordAccess#readWithoutTouch(Slice)], but without statistics and events.
     private long peek(Slice key) {
         long record = table.find(key);
         return record == 0 || KeyRecord.isExpired(record, access.nowMs()) ? 0 : record;

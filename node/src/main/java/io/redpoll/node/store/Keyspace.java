@@ -113,7 +113,7 @@ public final class Keyspace {
 
     /// The idle time of a key in whole seconds, computed from its `mark` in a snapshot. Not valid with an LFU policy.
     public int idleSeconds(int mark) {
-        return KeyRecord.secondsBetween(mark, KeyRecord.clockOf(clock.nowMs()));
+        return KeyRecord.secondsBetween(mark, KeyRecord.usageMarkAt(clock.nowMs()));
     }
 
     /// How often a key is used, from 0 to 255, computed from its `mark` in a snapshot. Valid only with an LFU policy.
@@ -126,7 +126,7 @@ public final class Keyspace {
     public long changes() {
         long sum = otherChanges.sum();
         for (var access : accesses) {
-            sum += access.changesInAll();
+            sum += access.totalChanges();
         }
         return sum;
     }
@@ -230,7 +230,7 @@ public final class Keyspace {
 
     /// Like [#evict(Access)], but also if memory is only slightly above the limit, and without a time limit.
     public boolean evictExactly(Access access) {
-        return !evictionLimit.isExceededExactly() || access.eviction().runToTheEnd();
+        return !evictionLimit.isExceededExactly() || access.eviction().runWithoutDeadline();
     }
 
     /// Removes every expired key and field of a hash, and notifies the access's listener of each. It removes only about
@@ -283,12 +283,12 @@ public final class Keyspace {
     /// Empties one database, or [#ALL] of them, immediately; the memory is freed in the background. The caller holds no
     /// slot lock.
     ///
-    /// @param atTheMoment a task that runs while all slots are locked, to write to the journal
+    /// @param whileLocked a task that runs while all slots are locked, to write to the journal
     /// @return how many keys were removed
-    public long flush(int database, Runnable atTheMoment) {
+    public long flush(int database, Runnable whileLocked) {
         locks.lockAll();
         try {
-            atTheMoment.run();
+            whileLocked.run();
             return flushLocked(database);
         } finally {
             locks.unlockAll();
@@ -374,12 +374,12 @@ public final class Keyspace {
     /// keyspace, which is empty afterwards. The memory of the old content is freed in the background. The caller
     /// holds no slot lock.
     ///
-    /// @param atTheMoment a task that runs while all slots are locked
-    public void swapWith(Keyspace other, Runnable atTheMoment) {
+    /// @param whileLocked a task that runs while all slots are locked
+    public void swapWith(Keyspace other, Runnable whileLocked) {
         locks.lockAll();
         try {
             swapWithLocked(other);
-            atTheMoment.run();
+            whileLocked.run();
         } finally {
             locks.unlockAll();
         }
@@ -446,7 +446,7 @@ public final class Keyspace {
     }
 
     void forget(Access access) {
-        otherChanges.add(access.changesInAll());
+        otherChanges.add(access.totalChanges());
         accesses.remove(access);
     }
 

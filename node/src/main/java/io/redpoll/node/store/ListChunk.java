@@ -89,12 +89,12 @@ final class ListChunk {
         return Memory.getInt(chunk + ROOM);
     }
 
-    static int roomBehind(long chunk) {
+    static int roomAfter(long chunk) {
         return bytes(chunk) - usedBytes(chunk) - roomBefore(chunk);
     }
 
     /// Moves the listpack, so that all room is on one side of it.
-    static void gather(long chunk, boolean inFront) {
+    static void moveRoomToOneSide(long chunk, boolean inFront) {
         int room = inFront ? bytes(chunk) - usedBytes(chunk) : 0;
         long listpack = listpack(chunk);
         Memory.move(listpack, chunk + HEADER_BYTES + room, Listpack.bytes(listpack));
@@ -112,14 +112,14 @@ final class ListChunk {
 
     /// Inserts an element at the front. There must be room before the listpack.
     static void insertFirst(long chunk, Slice value) {
-        moved(chunk, Listpack.insertFirst(listpack(chunk), value));
+        setListpackAddress(chunk, Listpack.insertFirst(listpack(chunk), value));
     }
 
     static void removeFirst(long chunk, int count) {
-        moved(chunk, Listpack.removeFirst(listpack(chunk), count));
+        setListpackAddress(chunk, Listpack.removeFirst(listpack(chunk), count));
     }
 
-    private static void moved(long chunk, long listpack) {
+    private static void setListpackAddress(long chunk, long listpack) {
         Memory.putInt(chunk + ROOM, (int) (listpack - chunk - HEADER_BYTES));
     }
 }

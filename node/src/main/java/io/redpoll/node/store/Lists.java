@@ -179,7 +179,7 @@ public final class Lists {
         ChunkChain.create(value());
         openChain();
         if (!Listpack.isEmpty(copy)) {
-            chain.adopt(copy);
+            chain.fillFrom(copy);
         }
         cache.free(copy, bytes);
     }
@@ -207,7 +207,7 @@ public final class Lists {
 
     /// Removes the first or the last element of the current list, which must not be empty.
     public void pop(boolean atHead) {
-        removed();
+        countRemoval();
         if (!isPacked()) {
             chain.pop(atHead);
         } else {
@@ -216,7 +216,7 @@ public final class Lists {
         }
     }
 
-    private void removed() {
+    private void countRemoval() {
         changes++;
         shrunk = true;
     }
@@ -251,7 +251,7 @@ public final class Lists {
 
     /// Inserts a value before or after the first element of the current list that is equal to `pivot`; returns false if
     /// there is none.
-    public boolean insert(boolean behind, Slice pivot, Slice value) {
+    public boolean insert(boolean after, Slice pivot, Slice value) {
         long index = indexOf(pivot);
         if (index < 0) {
             return false;
@@ -262,9 +262,9 @@ public final class Lists {
             cursor().seek(index);
         }
         if (!isPacked()) {
-            chain.insert(cursor, behind, value);
+            chain.insert(cursor, after, value);
         } else {
-            insertPacked(behind ? cursor.entry + Listpack.bytesOf(cursor.entry) : cursor.entry, value);
+            insertPacked(after ? cursor.entry + Listpack.bytesOf(cursor.entry) : cursor.entry, value);
         }
         return true;
     }
@@ -293,7 +293,7 @@ public final class Lists {
         }
         long count = isPacked() ? removePacked(fromHead, countMax, wanted) : removeChained(fromHead, countMax, wanted);
         if (count > 0) {
-            removed();
+            countRemoval();
         }
         return count;
     }
@@ -324,15 +324,15 @@ public final class Lists {
         long chunk = fromHead ? ChunkChain.head(value()) : ChunkChain.tail(value());
         boolean followsChange = false;
         while (chunk != 0 && (count < countMax || followsChange)) {
-            long beyond = fromHead ? ListChunk.next(chunk) : ListChunk.previous(chunk);
+            long nextChunk = fromHead ? ListChunk.next(chunk) : ListChunk.previous(chunk);
             int before = ListChunk.count(chunk);
-            int gone = chain.removeEqual(chunk, fromHead, countMax - count, wanted);
-            count += gone;
-            if ((gone > 0 || followsChange) && gone < before) {
-                chain.tidy(chunk, fromHead);
+            int removedCount = chain.removeEqual(chunk, fromHead, countMax - count, wanted);
+            count += removedCount;
+            if ((removedCount > 0 || followsChange) && removedCount < before) {
+                chain.compact(chunk, fromHead);
             }
-            followsChange = gone > 0;
-            chunk = beyond;
+            followsChange = removedCount > 0;
+            chunk = nextChunk;
         }
         return count;
     }
@@ -347,7 +347,7 @@ public final class Lists {
             changes++; // as in Redis, LTRIM has its event even if it removes nothing
             return;
         }
-        removed();
+        countRemoval();
         if (!isPacked()) {
             chain.trim(true, atHead);
             chain.trim(false, atTail);
@@ -366,14 +366,14 @@ public final class Lists {
     /// Moves an element from one end of a list, which must not be empty, to an end of the same or another list, and
     /// reports both changes.
     ///
-    /// @param shown receives the element before it is moved
+    /// @param receiver receives the element before it is moved
     /// @throws WrongTypeException if one of the keys has another type
-    public void move(Slice from, boolean fromHead, Slice to, boolean toHead, Consumer<Slice> shown) {
+    public void move(Slice from, boolean fromHead, Slice to, boolean toHead, Consumer<Slice> receiver) {
         claim(to);
         claim(from);
         cursor().begin(fromHead);
         var value = movedText.of(cursor.entry);
-        shown.accept(value);
+        receiver.accept(value);
         if (from.sameAs(to)) {
             rotate(fromHead, toHead, value);
         } else {
@@ -409,7 +409,7 @@ public final class Lists {
             table.find(key);
             table.remove();
             record = 0;
-            access.tell(key, Event.DEL);
+            access.reportEvent(key, Event.DEL);
         } else if (shrunk && !isPacked()) {
             packIfShort();
         }

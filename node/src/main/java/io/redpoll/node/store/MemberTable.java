@@ -124,7 +124,7 @@ final class MemberTable {
     }
 
     private void insert(Slice name, long record) {
-        segment = segments.room(root(home), name.hash(), 0);
+        segment = segments.segmentWithRoom(root(home), name.hash(), 0);
         Memory.putLong(home, segments.root());
         Segment.insert(segment, Segment.tag(segment, name.hash()), record);
         Segment.setCount(segment, Segment.count(segment) + 1);
@@ -243,7 +243,7 @@ final class MemberTable {
     long random() {
         long root = root(home);
         for (int draw = 0; draw < DRAWS_MAX; draw++) {
-            long record = SegmentedHashTable.draw(root, random);
+            long record = SegmentedHashTable.randomRecord(root, random);
             if (record != 0) {
                 return record;
             }
@@ -261,7 +261,7 @@ final class MemberTable {
         }
         long record = 0;
         while (record == 0) {
-            record = SegmentedHashTable.draw(word, random);
+            record = SegmentedHashTable.randomRecord(word, random);
         }
         return record;
     }

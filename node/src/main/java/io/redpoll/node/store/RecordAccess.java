@@ -21,7 +21,7 @@ public abstract class RecordAccess {
     private static final int UNCHECKED_NAME_BYTES_MAX = 1 << 20;
 
     private final Databases databases;
-    private final Clock wallClock;
+    private final Clock clock;
     private final SlabCache cache;
     private final KeyTable table;
     private final KeyspaceConfig config;
@@ -36,7 +36,7 @@ public abstract class RecordAccess {
     private boolean reaping;
     private boolean holdsAllLocks;
     private long nowMs;
-    private int clock;
+    private int usageMark;
     private boolean countsUses;
     private EncodingConfig encodings;
     private int changes;
@@ -44,10 +44,10 @@ public abstract class RecordAccess {
     private int hits;
     private int misses;
 
-    RecordAccess(Databases databases, KeyspaceConfig config, Clock wallClock, Reclaimer reclaimer, SlabCache cache) {
+    RecordAccess(Databases databases, KeyspaceConfig config, Clock clock, Reclaimer reclaimer, SlabCache cache) {
         this.databases = databases;
         this.config = config;
-        this.wallClock = wallClock;
+        this.clock = clock;
         this.cache = cache;
         this.encodings = config.encodings();
         this.table = new KeyTable(this, databases, reclaimer, cache);
@@ -65,15 +65,15 @@ public abstract class RecordAccess {
         replacing = false;
         importing = false;
         if (database != table.database().number) {
-            table.choose(databases.get(database));
+            table.select(databases.get(database));
         }
         encodings = config.encodings();
         boolean policyCounts = config.policy().countsUses();
         if (nowMs != this.nowMs || nowMs == ExpiryTime.BEFORE_ALL || policyCounts != countsUses) {
             this.nowMs = nowMs;
-            long time = nowMs == ExpiryTime.BEFORE_ALL ? wallClock.nowMs() : nowMs;
+            long time = nowMs == ExpiryTime.BEFORE_ALL ? clock.nowMs() : nowMs;
             countsUses = policyCounts;
-            clock = countsUses ? Frequency.initial(time) : KeyRecord.clockOf(time);
+            usageMark = countsUses ? Frequency.initial(time) : KeyRecord.usageMarkAt(time);
         }
     }
 
@@ -94,8 +94,8 @@ public abstract class RecordAccess {
     }
 
     /// Switches to another database, without resetting the count of changes.
-    void choose(int database) {
-        table.choose(databases.get(database));
+    void select(int database) {
+        table.select(databases.get(database));
     }
 
     /// Whether `maxmemory` allows a value of this size.
@@ -114,7 +114,7 @@ public abstract class RecordAccess {
 
     /// The current time of the clock, which may differ from the command's time, [#nowMs()].
     public long clockMs() {
-        return wallClock.nowMs();
+        return clock.nowMs();
     }
 
     /// How many changes the command has made; 0 means that there is nothing to journal. Expired and evicted keys do not
@@ -124,7 +124,7 @@ public abstract class RecordAccess {
     }
 
     /// All changes since this object was created. From any thread; may be slightly out of date.
-    long changesInAll() {
+    long totalChanges() {
         return changesBefore + changes;
     }
 
@@ -186,15 +186,16 @@ public abstract class RecordAccess {
     }
 
     /// The usage mark for a new record: the current time or, with an LFU policy, the initial counter.
-    int clock() {
-        return clock;
+    int usageMark() {
+        return usageMark;
     }
 
     /// A record's usage mark after one more use: the current time or, with an LFU policy, the updated counter.
-    int used(long record) {
+    int usageMarkAfterUse(long record) {
         return countsUses
-                ? Frequency.used(KeyRecord.clock(record), clock, config.lfuDecayMinutes(), config.lfuLogFactor())
-                : clock;
+                ? Frequency.afterUse(
+                        KeyRecord.usageMark(record), usageMark, config.lfuDecayMinutes(), config.lfuLogFactor())
+                : usageMark;
     }
 
     boolean countsUses() {
@@ -203,26 +204,26 @@ public abstract class RecordAccess {
 
     /// How often a record is used, from 0 to 255. Valid only with an LFU policy.
     int frequency(long record) {
-        return Frequency.count(KeyRecord.clock(record), clock, config.lfuDecayMinutes());
+        return Frequency.count(KeyRecord.usageMark(record), usageMark, config.lfuDecayMinutes());
     }
 
     /// The record of a key that has not expired, for a read; 0 if there is none.
     long read(Slice key) {
         long record = table.find(key);
-        if (record == 0 || isOver(record)) {
-            missed(key);
+        if (record == 0 || expireIfDue(record)) {
+            countMiss(key);
             return 0;
         }
         hits++;
         if (touching) {
-            KeyRecord.use(record, used(record));
+            KeyRecord.setUsageMark(record, usageMarkAfterUse(record));
         }
         return record;
     }
 
     /// Whether the record that was just found has expired. If so, also removes it if [#reaping(boolean)] is on. A
     /// read leaves it to the background if a snapshot would have to copy more than a small value first.
-    private boolean isOver(long record) {
+    private boolean expireIfDue(long record) {
         if (!KeyRecord.isExpired(record, nowMs)) {
             return false;
         }
@@ -233,18 +234,18 @@ public abstract class RecordAccess {
         return true;
     }
 
-    private void missed(Slice key) {
+    private void countMiss(Slice key) {
         misses++;
         if (reading) {
-            tell(key, Event.KEYMISS);
+            reportEvent(key, Event.KEYMISS);
         }
     }
 
     /// The record of a key that has not expired, without marking the key as used; 0 if there is none.
-    long look(Slice key) {
+    long readWithoutTouch(Slice key) {
         long record = table.find(key);
-        if (record == 0 || isOver(record)) {
-            missed(key);
+        if (record == 0 || expireIfDue(record)) {
+            countMiss(key);
             return 0;
         }
         hits++;
@@ -255,13 +256,13 @@ public abstract class RecordAccess {
     ///
     /// @throws WrongTypeException if it has another one
     long read(Slice key, int type) {
-        return required(read(key), type);
+        return requireType(read(key), type);
     }
 
     /// Like [#read(Slice, int)], for a command that stores a result computed from the value. An expired key is removed
     /// first, so that replicas, which do not expire keys themselves, get the same result.
     long readToStore(Slice key, int type) {
-        return required(claim(key), type);
+        return requireType(claim(key), type);
     }
 
     /// The record of a key that will be changed, replaced or removed; 0 if there is none. Marks the key as used. An
@@ -277,7 +278,7 @@ public abstract class RecordAccess {
             return 0;
         }
         if (touching) {
-            KeyRecord.use(record, used(record));
+            KeyRecord.setUsageMark(record, usageMarkAfterUse(record));
         }
         return record;
     }
@@ -286,14 +287,14 @@ public abstract class RecordAccess {
     ///
     /// @throws WrongTypeException if it has another one
     long claim(Slice key, int type) {
-        long record = required(claim(key), type);
+        long record = requireType(claim(key), type);
         if (record != 0) {
-            table.prepare();
+            table.beforeChange();
         }
         return record;
     }
 
-    private static long required(long record, int type) {
+    private static long requireType(long record, int type) {
         if (record != 0 && KeyRecord.type(record) != type) {
             throw WrongTypeException.INSTANCE;
         }
@@ -312,9 +313,9 @@ public abstract class RecordAccess {
     }
 
     /// Reports the removal of the found record, then removes it.
-    void remove(long record, Removal why) {
+    void remove(long record, Removal reason) {
         changesBefore++;
-        listener.removed(table.database().number, KeyRecord.key(record, removedKey), why);
+        listener.removed(table.database().number, KeyRecord.key(record, removedKey), reason);
         table.remove();
     }
 
@@ -341,7 +342,7 @@ public abstract class RecordAccess {
     }
 
     /// Like [#copying(long)], for a new string or tree of this size.
-    void filling(long bytes) {
+    void allocating(long bytes) {
         listener.copying(bytes);
     }
 
@@ -363,7 +364,7 @@ public abstract class RecordAccess {
     /// Called before expired fields of a hash are removed.
     ///
     /// @param all whether the hash has no other fields
-    void removing(Slice key, FieldNames fields, boolean all) {
+    void removingFields(Slice key, FieldNames fields, boolean all) {
         listener.fieldsExpired(table.database().number, key, fields, all);
     }
 
@@ -389,7 +390,7 @@ public abstract class RecordAccess {
     }
 
     /// Reports an additional event for a change that was already counted.
-    void tell(Slice key, Event event) {
+    void reportEvent(Slice key, Event event) {
         if (watching) {
             listener.told(table.database().number, key, event);
         }
@@ -398,7 +399,7 @@ public abstract class RecordAccess {
     /// Reports a new record as a new key, unless it follows [#replacing()].
     void created(Slice key) {
         if (!replacing) {
-            tell(key, Event.NEW);
+            reportEvent(key, Event.NEW);
         }
         replacing = false;
     }
@@ -412,9 +413,9 @@ public abstract class RecordAccess {
     /// key, [KeyTable#create] reports [Event#NEW].
     void overwriting(Slice key, long record, int type) {
         if (watching) {
-            tell(key, Event.OVERWRITTEN);
+            reportEvent(key, Event.OVERWRITTEN);
             if (KeyRecord.type(record) != type) {
-                tell(key, Event.TYPE_CHANGED);
+                reportEvent(key, Event.TYPE_CHANGED);
             }
         }
     }

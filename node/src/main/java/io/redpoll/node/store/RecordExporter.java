@@ -38,7 +38,7 @@ final class RecordExporter {
     void export(int database, long record, SnapshotSink sink) {
         KeyRecord.key(record, key);
         long expiresAtMs = KeyRecord.expiresAt(record);
-        int mark = KeyRecord.clock(record);
+        int mark = KeyRecord.usageMark(record);
         if (KeyRecord.isString(record)) {
             sink.string(database, key, KeyRecord.value(record, value), expiresAtMs, mark);
         } else {

@@ -20,7 +20,7 @@ final class Scan {
     private final KeyTable table;
     private final SlotLocks locks;
     private final SplittableRandom random = new SplittableRandom();
-    private final SegmentScan steps = new SegmentScan();
+    private final SegmentScan segmentScan = new SegmentScan();
     private final Slice key = new Slice();
 
     /// The expired keys that this call has skipped. A replica keeps them until its master deletes them.
@@ -42,7 +42,7 @@ final class Scan {
             if (counts.get(slot) != 0) {
                 lock(slot);
                 try {
-                    position = slot(slot, position, count, visitor);
+                    position = scanSlot(slot, position, count, visitor);
                 } finally {
                     unlock(slot);
                 }
@@ -52,7 +52,7 @@ final class Scan {
             }
             position = 0;
             slot++;
-            if (steps.shown() >= count) {
+            if (segmentScan.visited() >= count) {
                 break;
             }
         }
@@ -60,19 +60,19 @@ final class Scan {
     }
 
     /// See [Keys#scanFrom(int, long, int, IntPredicate, Visitor)].
-    long from(int first, long position, int count, IntPredicate mayGoOn, Visitor visitor) {
+    long scanFrom(int first, long position, int count, IntPredicate mayContinue, Visitor visitor) {
         var counts = table.database().counts;
         begin();
-        long next = slot(first, position, count, visitor);
+        long next = scanSlot(first, position, count, visitor);
         int slot = first;
-        while (next == 0 && ++slot < HashSlot.COUNT && steps.shown() < count && mayGoOn.test(slot)) {
+        while (next == 0 && ++slot < HashSlot.COUNT && segmentScan.visited() < count && mayContinue.test(slot)) {
             if (counts.get(slot) != 0) {
                 boolean takesLock = !access.holdsAllLocks();
                 if (takesLock && !locks.tryLock(slot)) {
                     break;
                 }
                 try {
-                    next = slot(slot, 0, count, visitor);
+                    next = scanSlot(slot, 0, count, visitor);
                 } finally {
                     if (takesLock) {
                         locks.unlock(slot);
@@ -84,7 +84,7 @@ final class Scan {
     }
 
     private void begin() {
-        steps.begin();
+        segmentScan.begin();
         expiredCount = 0;
     }
 
@@ -103,8 +103,8 @@ final class Scan {
 
     /// Passes the keys of a locked slot to the visitor, starting at a position, until `count` have been passed. Returns
     /// the next position, 0 at the end.
-    private long slot(int slot, long position, int count, Visitor visitor) {
-        return steps.step(table.database().words.get(slot), position, count, record -> {
+    private long scanSlot(int slot, long position, int count, Visitor visitor) {
+        return segmentScan.step(table.database().words.get(slot), position, count, record -> {
             if (KeyRecord.isExpired(record, access.nowMs())) {
                 if (++expiredCount == FEW_EXPIRED_MAX) {
                     access.removingMany();
@@ -117,14 +117,14 @@ final class Scan {
     }
 
     /// See [Keys#keysInSlot(int, int, Visitor)].
-    int some(int slot, int max, Visitor visitor) {
+    int keysInSlot(int slot, int max, Visitor visitor) {
         begin();
-        slot(slot, 0, max, (key, type) -> {
-            if (steps.shown() < max) {
+        scanSlot(slot, 0, max, (key, type) -> {
+            if (segmentScan.visited() < max) {
                 visitor.visit(key, type);
             }
         });
-        return Math.min(steps.shown(), max);
+        return Math.min(segmentScan.visited(), max);
     }
 
     /// See [Keys#random(Visitor)].
@@ -184,7 +184,7 @@ final class Scan {
             return false;
         }
         for (int attempt = 0; attempt < RANDOM_ATTEMPTS; attempt++) {
-            long record = SegmentedHashTable.draw(table.database().words.get(slot), random);
+            long record = SegmentedHashTable.randomRecord(table.database().words.get(slot), random);
             if (record != 0 && !KeyRecord.isExpired(record, access.nowMs())) {
                 visitor.visit(KeyRecord.key(record, key), KeyRecord.type(record));
                 return true;

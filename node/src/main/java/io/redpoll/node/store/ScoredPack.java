@@ -104,7 +104,7 @@ final class ScoredPack {
 
     /// Where to insert a new member, in bytes from the start of the pack. Tries the end first, where loads and
     /// timestamps add their members.
-    long place(long pack, Slice name, double score) {
+    long insertionOffset(long pack, Slice name, double score) {
         if (Listpack.isEmpty(pack) || !isAfter(Listpack.previous(pack, Listpack.last(pack)), name, score)) {
             return Listpack.end(pack) - pack;
         }
@@ -147,7 +147,7 @@ final class ScoredPack {
                 + (isWhole(score) ? Listpack.entryBytes((long) score) : Listpack.entryBytes(textOf(score)));
     }
 
-    /// Inserts a member at its [#place(long, Slice, double)]. The pack must have enough free bytes.
+    /// Inserts a member at its [#insertionOffset(long, Slice, double)]. The pack must have enough free bytes.
     void insert(long pack, long place, Slice name, double score) {
         Listpack.insert(pack, pack + place, name);
         long behind = pack + place + Listpack.entryBytes(name);

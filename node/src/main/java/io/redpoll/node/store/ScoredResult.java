@@ -57,26 +57,26 @@ public final class ScoredResult implements AutoCloseable {
     /// Sets the score of a member, which is added if it is new.
     public void put(Slice name, double score) {
         access.building(name.length(), SORTED_BYTES_PER_MEMBER * count());
-        members.note(name, score);
+        members.putUnsorted(name, score);
     }
 
     /// Removes a member, if it exists.
     public void remove(Slice name) {
-        members.forget(name);
+        members.removeUnsorted(name);
     }
 
     /// Sorts the members; no more can be added afterwards.
     public void sort() {
-        access.filling(SORTED_BYTES_PER_MEMBER * count());
-        members.plant();
+        access.allocating(SORTED_BYTES_PER_MEMBER * count());
+        members.buildTree();
         begun = false;
     }
 
     /// Goes to the first member, then to the next; false at the end.
     public boolean next() {
-        boolean there = begun ? cursor.next() : members.atRank(0, cursor);
+        boolean hasMember = begun ? cursor.next() : members.atRank(0, cursor);
         begun = true;
-        return there;
+        return hasMember;
     }
 
     /// The current member, valid until the next step.
@@ -107,15 +107,15 @@ public final class ScoredResult implements AutoCloseable {
         long bytes = Listpack.EMPTY_BYTES;
         long longest = 0;
         if (SortedSets.fits(access.encodings(), count, 0)) {
-            for (boolean there = members.atRank(0, cursor); there; there = cursor.next()) {
+            for (boolean hasMember = members.atRank(0, cursor); hasMember; hasMember = cursor.next()) {
                 bytes += pack.bytes(member(), score());
                 longest = Math.max(longest, view.length());
             }
         }
         if (SortedSets.fits(access.encodings(), count, longest) && bytes <= Listpack.BYTES_MAX) {
-            storePacked(place(record, key, SortedSets.PACKED, (int) bytes));
+            storePacked(writeRecord(record, key, SortedSets.PACKED, (int) bytes));
         } else {
-            members.moveTo(place(record, key, SortedSets.SKIPLIST, ScoredTable.HOME_BYTES));
+            members.moveTo(writeRecord(record, key, SortedSets.SKIPLIST, ScoredTable.HOME_BYTES));
             members.create(home);
         }
         access.changed(key, event);
@@ -123,7 +123,7 @@ public final class ScoredResult implements AutoCloseable {
     }
 
     /// Stores a value in the key's record, which is created or replaced; returns the address of the value.
-    private long place(long record, Slice key, int kind, int bytes) {
+    private long writeRecord(long record, Slice key, int kind, int bytes) {
         long placed = record == 0
                 ? table.create(key, kind, bytes, Strings.NO_EXPIRY)
                 : table.replace(record, key, kind, bytes, Strings.NO_EXPIRY);
@@ -132,7 +132,7 @@ public final class ScoredResult implements AutoCloseable {
 
     private void storePacked(long value) {
         Listpack.create(value);
-        for (boolean there = members.atRank(0, cursor); there; there = cursor.next()) {
+        for (boolean hasMember = members.atRank(0, cursor); hasMember; hasMember = cursor.next()) {
             pack.insert(value, Listpack.end(value) - value, member(), score());
         }
     }

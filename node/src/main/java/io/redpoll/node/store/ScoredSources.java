@@ -33,7 +33,7 @@ public final class ScoredSources {
 
     private long[] values = new long[8];
     private int size;
-    private boolean walksNothing;
+    private boolean isWalkEmpty;
 
     ScoredSources(RecordAccess access, SegmentedHashTable segments, Sets sets) {
         this.access = access;
@@ -100,15 +100,15 @@ public final class ScoredSources {
 
     /// Begins an iteration over the members of a source. [#next()] goes to the first one.
     public void walk(int number) {
-        walksNothing = values[number] == 0;
-        if (!walksNothing) {
+        isWalkEmpty = values[number] == 0;
+        if (!isWalkEmpty) {
             elements.open(kinds[number], values[number]);
         }
     }
 
     /// Continues to the next member; false at the end.
     public boolean next() {
-        return !walksNothing && elements.next();
+        return !isWalkEmpty && elements.next();
     }
 
     /// The current member, valid until the next step.

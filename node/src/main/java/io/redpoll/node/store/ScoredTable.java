@@ -100,8 +100,8 @@ final class ScoredTable {
         setRoot(tree.insert(root(), record));
     }
 
-    /// Sets a member's score without adding the member to the tree. [#plant()] does that for all at once.
-    void note(Slice member, double score) {
+    /// Sets a member's score without adding the member to the tree. [#buildTree()] does that for all at once.
+    void putUnsorted(Slice member, double score) {
         long record = table.find(member);
         if (record == 0) {
             record = table.add(member, MemberRecord.WORD, 0);
@@ -109,8 +109,8 @@ final class ScoredTable {
         MemberTree.setScore(record, score);
     }
 
-    /// Removes a member that [#note(Slice, double)] has added, if it exists.
-    void forget(Slice member) {
+    /// Removes a member that [#putUnsorted(Slice, double)] has added, if it exists.
+    void removeUnsorted(Slice member) {
         if (table.find(member) != 0) {
             table.remove();
         }
@@ -121,8 +121,8 @@ final class ScoredTable {
         Memory.copy(home, newHome, HOME_BYTES);
     }
 
-    /// Adds all members to the tree, after they were added by [#note(Slice, double)].
-    void plant() {
+    /// Adds all members to the tree, after they were added by [#putUnsorted(Slice, double)].
+    void buildTree() {
         SegmentedHashTable.forEach(MemberTable.root(home), record -> setRoot(tree.insert(root(), record)));
     }
 

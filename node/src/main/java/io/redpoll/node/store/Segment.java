@@ -112,9 +112,9 @@ final class Segment {
     }
 
     /// Gives a new segment what is known about the expiry times in the one that it replaces.
-    static void inheritExpiry(long word, long former) {
-        setEarliest(word, earliest(former));
-        setMayHaveVolatileKeys(word, mayHaveVolatileKeys(former));
+    static void inheritExpiry(long word, long replaced) {
+        setEarliest(word, earliest(replaced));
+        setMayHaveVolatileKeys(word, mayHaveVolatileKeys(replaced));
     }
 
     static long version(long word) {
@@ -247,7 +247,7 @@ final class Segment {
         int bucket = bucketOf(word, cell);
         int home = home(tagOf(Memory.getLong(cell)), buckets);
         clear(cell);
-        unmark(word, home, bucket);
+        clearOverflowMarks(word, home, bucket);
         fill(word, cell);
     }
 
@@ -257,33 +257,33 @@ final class Segment {
         long hole = cell;
         int bucket = bucketOf(word, hole);
         while (isOverflowed(bucketAddress(word, bucket))) {
-            long from = passing(word, bucket);
+            long from = findOverflowedEntry(word, bucket);
             long entry = Memory.getLong(from) & ~OVERFLOWED;
             Memory.putLong(hole, entry | (Memory.getLong(hole) & OVERFLOWED));
             clear(from);
-            int holed = bucketOf(word, from);
-            unmark(word, bucket, holed);
+            int holeBucket = bucketOf(word, from);
+            clearOverflowMarks(word, bucket, holeBucket);
             hole = from;
-            bucket = holed;
+            bucket = holeBucket;
         }
     }
 
     /// Clears the overflow mark of each bucket from `from` (inclusive) to `to` (exclusive) if no entry overflows past
     /// it any more.
-    private static void unmark(long word, int from, int to) {
+    private static void clearOverflowMarks(long word, int from, int to) {
         int buckets = buckets(word);
         int bucket = to;
         while (bucket != from) {
             bucket = bucket == 0 ? buckets - 1 : bucket - 1;
             long address = bucketAddress(word, bucket);
-            if (passing(word, bucket) == 0) {
+            if (findOverflowedEntry(word, bucket) == 0) {
                 Memory.putLong(address, Memory.getLong(address) & ~OVERFLOWED);
             }
         }
     }
 
     /// The address of the nearest entry that has overflowed past this bucket, or 0.
-    private static long passing(long word, int passed) {
+    private static long findOverflowedEntry(long word, int passed) {
         int buckets = buckets(word);
         int bucket = passed;
         for (int distance = 1; distance < buckets; distance++) {

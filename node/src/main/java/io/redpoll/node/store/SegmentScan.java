@@ -12,15 +12,15 @@ final class SegmentScan {
     /// 16 bits for a tag and 22 for a directory, enough for 4 billion records in one table.
     static final int POSITION_BITS = 38;
 
-    private int shown;
+    private int visited;
 
     /// Number of records that were returned since [#begin()].
-    int shown() {
-        return shown;
+    int visited() {
+        return visited;
     }
 
     void begin() {
-        shown = 0;
+        visited = 0;
     }
 
     /// Passes records to the visitor, starting at a position, until `count` or a few more have been passed since
@@ -30,11 +30,11 @@ final class SegmentScan {
     /// @param visitor receives the address of a record; returns false if the record does not count
     /// @return the position to continue with, 0 at the end
     long step(long root, long position, int count, LongPredicate visitor) {
-        long next = hashes(root, position << (64 - POSITION_BITS), count, visitor);
+        long next = stepByHash(root, position << (64 - POSITION_BITS), count, visitor);
         return next >>> (64 - POSITION_BITS);
     }
 
-    private long hashes(long root, long from, int count, LongPredicate visitor) {
+    private long stepByHash(long root, long from, int count, LongPredicate visitor) {
         long position = from;
         do {
             long word = SegmentedHashTable.at(root, position);
@@ -46,12 +46,12 @@ final class SegmentScan {
             for (int bucket = Segment.home(tag, buckets); bucket < buckets; bucket++) {
                 bucket(word, bucket, tag, visitor);
                 tag = Segment.firstTag(bucket + 1, buckets);
-                if (shown >= count && bucket + 1 < buckets) {
+                if (visited >= count && bucket + 1 < buckets) {
                     return Segment.position(word, tag);
                 }
             }
             position = Segment.end(word);
-        } while (position != 0 && shown < count);
+        } while (position != 0 && visited < count);
         return position;
     }
 
@@ -67,7 +67,7 @@ final class SegmentScan {
                 long record = Segment.record(entry);
                 long tag = Segment.tagOf(entry);
                 if (record != 0 && tag >= fromTag && Segment.home(tag, buckets) == home && visitor.test(record)) {
-                    shown++;
+                    visited++;
                 }
             }
             if (!Segment.isOverflowed(address)) {

@@ -50,7 +50,7 @@ final class SegmentedHashTable {
     /// The segment for a hash, with room for one more record.
     ///
     /// @param version the snapshot number for a new segment
-    long room(long root, long hash, long version) {
+    long segmentWithRoom(long root, long hash, long version) {
         this.root = root;
         if (root == 0) {
             this.root = Segment.create(cache, Segment.bucketsFor(firstRecords), 0, 0, version);
@@ -192,7 +192,7 @@ final class SegmentedHashTable {
 
     /// Picks a random cell of the table and returns its record, or 0 if the cell is empty. Picking among all cells
     /// makes keys in full and in nearly empty buckets equally likely. The table must have records.
-    static long draw(long root, SplittableRandom random) {
+    static long randomRecord(long root, SplittableRandom random) {
         long word = at(root, random.nextLong());
         int index = random.nextInt(Segment.buckets(word) * Segment.ENTRIES);
         return Segment.record(Memory.getLong(Segment.bucketAddress(word, 0) + index * 8L));

@@ -87,7 +87,7 @@ public final class SetBuilder implements AutoCloseable {
     public void storeAt(Slice key, Event event) {
         int count = members.count();
         long before = access.claim(key);
-        int use = before == 0 ? access.clock() : KeyRecord.clock(before);
+        int usageMark = before == 0 ? access.usageMark() : KeyRecord.usageMark(before);
         if (before != 0 && count > 0) {
             access.overwriting(key, before, Type.SET);
             access.replacing();
@@ -97,7 +97,7 @@ public final class SetBuilder implements AutoCloseable {
         }
         if (count > 0) {
             store(key);
-            KeyRecord.use(table.find(key), use);
+            KeyRecord.setUsageMark(table.find(key), usageMark);
             access.changed(key, event);
         } else if (before != 0) {
             access.changed(key, Event.DEL);

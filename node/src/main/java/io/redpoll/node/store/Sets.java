@@ -71,11 +71,11 @@ public final class Sets {
             record = 0;
             return false;
         }
-        point(found);
+        setRecord(found);
         return true;
     }
 
-    private void point(long found) {
+    private void setRecord(long found) {
         record = found;
         kind = KeyRecord.kind(found);
         if (kind == TABLE) {
@@ -134,11 +134,11 @@ public final class Sets {
             }
             return 0;
         }
-        LongPredicate shown = found -> {
+        LongPredicate visitRecord = found -> {
             visitor.accept(MemberRecord.name(found, member));
             return true;
         };
-        return members.scan(cursor, count, shown);
+        return members.scan(cursor, count, visitRecord);
     }
 
     /// Adds a member to the current set; returns whether it is new.
@@ -163,7 +163,7 @@ public final class Sets {
         int newKind = first.isLong() && access.encodings().setIntegersMax() > 0 ? NUMBERS : PACKED;
         int bytes = newKind == NUMBERS ? Intset.emptyBytes() : Listpack.EMPTY_BYTES;
         table.create(key, newKind, bytes, Strings.NO_EXPIRY);
-        point(table.find(key));
+        setRecord(table.find(key));
         if (kind == NUMBERS) {
             Intset.create(value());
         } else {
@@ -224,7 +224,7 @@ public final class Sets {
         long copy = cache.allocate(bytes);
         Memory.copy(value(), copy, bytes);
         int newBytes = newKind == TABLE ? MemberTable.HOME_BYTES : Listpack.EMPTY_BYTES;
-        point(table.replace(record, key, newKind, newBytes, KeyRecord.expiresAt(record)));
+        setRecord(table.replace(record, key, newKind, newBytes, KeyRecord.expiresAt(record)));
         if (kind == TABLE) {
             members.create(value());
         } else {
@@ -272,7 +272,7 @@ public final class Sets {
             table.find(key);
             table.remove();
             record = 0;
-            access.tell(key, Event.DEL);
+            access.reportEvent(key, Event.DEL);
         }
     }
 }

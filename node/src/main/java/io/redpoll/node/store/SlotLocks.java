@@ -27,7 +27,7 @@ public final class SlotLocks {
     private static final int SPINS = 256;
     private static final long SLEEP_NS_MIN = 2_000;
     private static final long SLEEP_NS_MAX = 100_000;
-    private static final int SLEEPS_FOR_WANTING = 2;
+    private static final int SLEEPS_FOR_OUT_OF_ORDER_WAITERS = 2;
     private static final long PASS_STEP_NS = 10_000_000;
     private static final long OUT_OF_ORDER_STEP_NS = 10_000_000;
 
@@ -43,7 +43,7 @@ public final class SlotLocks {
 
     /// How many threads are waiting in [#tryLockOutOfOrder(int, long)]: they need another lock, but cannot release the
     /// ones that they hold.
-    private final AtomicInteger wanting;
+    private final AtomicInteger outOfOrderWaiters;
 
     public SlotLocks() {
         this(HashSlot.COUNT);
@@ -54,16 +54,16 @@ public final class SlotLocks {
         this(new int[count], HELD, new AtomicInteger());
     }
 
-    private SlotLocks(int[] words, int held, AtomicInteger wanting) {
+    private SlotLocks(int[] words, int held, AtomicInteger outOfOrderWaiters) {
         this.words = words;
         this.held = held;
-        this.wanting = wanting;
+        this.outOfOrderWaiters = outOfOrderWaiters;
     }
 
     /// Returns a view of the same locks for a thread that may hold them for a long time. Other threads can [detect
     /// this][#isHeldForLong(int)], and need not wait.
     public SlotLocks forLongCommands() {
-        return new SlotLocks(words, HELD_FOR_LONG, wanting);
+        return new SlotLocks(words, HELD_FOR_LONG, outOfOrderWaiters);
     }
 
     public void lock(int slot) {
@@ -183,7 +183,7 @@ public final class SlotLocks {
         if (tryLock(slot)) {
             return true;
         }
-        wanting.incrementAndGet();
+        outOfOrderWaiters.incrementAndGet();
         try {
             // Waits in steps, so that a pause of the whole process (garbage collection) uses up only one of them.
             for (long waitedNs = 0; waitedNs < waitNs; waitedNs += OUT_OF_ORDER_STEP_NS) {
@@ -193,14 +193,14 @@ public final class SlotLocks {
             }
             return false;
         } finally {
-            wanting.decrementAndGet();
+            outOfOrderWaiters.decrementAndGet();
         }
     }
 
     /// Whether some thread is waiting for a lock out of order. If so, a thread that waits for a lock and is able to
     /// retry must release the locks that it holds.
     public boolean isWanted() {
-        return wanting.get() > 0;
+        return outOfOrderWaiters.get() > 0;
     }
 
     /// Gives the threads that wait for a lock out of order a moment to take it. Called by a thread that has released
@@ -208,7 +208,7 @@ public final class SlotLocks {
     ///
     /// @return whether none of them is waiting any more
     public boolean awaitWanting() {
-        for (int sleeps = 0; sleeps < SLEEPS_FOR_WANTING && isWanted(); sleeps++) {
+        for (int sleeps = 0; sleeps < SLEEPS_FOR_OUT_OF_ORDER_WAITERS && isWanted(); sleeps++) {
             LockSupport.parkNanos(this, SLEEP_NS_MAX);
         }
         return !isWanted();

@@ -23,14 +23,14 @@ public final class Snapshot {
 
     private final Databases databases;
     private final SnapshotSink sink;
-    private final SnapshotSink walked;
+    private final SnapshotSink walkSink;
     private final long version;
 
     // Used only by the thread that runs the snapshot.
     private final RecordExporter walkExporter = new RecordExporter();
     private int visited;
-    private int shown;
-    private int left;
+    private int exported;
+    private int postponed;
 
     /// Set by any thread; read under a slot lock, so that nothing reaches the sink after [#run()] has seen it.
     private volatile boolean cancelled;
@@ -60,7 +60,7 @@ public final class Snapshot {
     Snapshot(Databases databases, SnapshotSink sink, long version) {
         this.databases = databases;
         this.sink = sink;
-        this.walked = sink.ofWalk();
+        this.walkSink = sink.ofWalk();
         this.version = version;
     }
 
@@ -125,15 +125,15 @@ public final class Snapshot {
                 }
             }
             try {
-                var moved = swaps;
-                var content = databases.get(moved == null ? database : moved.numbersNow[database]);
+                var currentSwaps = swaps;
+                var content = databases.get(currentSwaps == null ? database : currentSwaps.numbersNow[database]);
                 long word = SegmentedHashTable.at(content.words.get(slot), position);
                 if (word == 0) {
                     return;
                 }
-                boolean whole = handOver(database, word);
-                position = whole ? Segment.end(word) : position;
-                atEnd = whole && position == 0;
+                boolean isComplete = handOver(database, word);
+                position = isComplete ? Segment.end(word) : position;
+                atEnd = isComplete && position == 0;
             } finally {
                 databases.locks().unlock(slot);
             }
@@ -153,19 +153,19 @@ public final class Snapshot {
     ///
     /// @return whether the sink has the whole segment
     private boolean handOver(int database, long word) {
-        if (isThrough(word)) {
+        if (isSegmentDone(word)) {
             return true;
         }
         boolean isMarked = Segment.marked(word) == version;
         visited = 0;
-        shown = 0;
-        left = 0;
+        exported = 0;
+        postponed = 0;
         Segment.forEach(word, record -> {
             boolean isHandedOver = KeyRecord.isHandedOver(record);
-            boolean hasIt = isMarked && isHandedOver;
-            if (left > 0 || (shown > 0 && walked.isFull())) {
-                left++;
-                if (isHandedOver && !hasIt) {
+            boolean isSaved = isMarked && isHandedOver;
+            if (postponed > 0 || (exported > 0 && walkSink.isFull())) {
+                postponed++;
+                if (isHandedOver && !isSaved) {
                     KeyRecord.setHandedOver(record, false);
                 }
                 return;
@@ -174,12 +174,12 @@ public final class Snapshot {
             if (isHandedOver) {
                 KeyRecord.setHandedOver(record, false);
             }
-            if (!hasIt) {
-                shown++;
-                copy(database, record, walkExporter, walked, walked);
+            if (!isSaved) {
+                exported++;
+                copy(database, record, walkExporter, walkSink, walkSink);
             }
         });
-        if (left == 0) {
+        if (postponed == 0) {
             Segment.setVersion(word, version);
             Segment.setMarked(word, 0);
             return true;
@@ -194,13 +194,13 @@ public final class Snapshot {
         return false;
     }
 
-    private boolean isThrough(long word) {
+    private boolean isSegmentDone(long word) {
         return cancelled || Segment.version(word) >= version;
     }
 
     /// Whether the sink already has this record of a segment, or does not need it. The slot is locked.
     boolean has(long word, long record) {
-        return isThrough(word) || (Segment.marked(word) == version && KeyRecord.isHandedOver(record));
+        return isSegmentDone(word) || (Segment.marked(word) == version && KeyRecord.isHandedOver(record));
     }
 
     /// Passes a record of a segment to the sink, unless the sink already has it. The slot is locked.
@@ -208,14 +208,19 @@ public final class Snapshot {
     /// @param database its number now
     /// @param exporter that of the calling thread
     void handOver(int database, long word, long record, RecordExporter exporter) {
-        if (isThrough(word)) {
+        if (isSegmentDone(word)) {
             return;
         }
         beginMarks(word);
         if (!KeyRecord.isHandedOver(record)) {
             KeyRecord.setHandedOver(record, true);
-            var moved = swaps;
-            copy(moved == null ? database : moved.numbersAtCut[database], record, exporter, sink, sink.ofLargeValues());
+            var currentSwaps = swaps;
+            copy(
+                    currentSwaps == null ? database : currentSwaps.numbersAtCut[database],
+                    record,
+                    exporter,
+                    sink,
+                    sink.ofLargeValues());
         }
     }
 
@@ -230,9 +235,9 @@ public final class Snapshot {
     /// Called before two databases are swapped. All slots are locked.
     void beforeExchange(int one, int other) {
         var before = swaps;
-        var moved = before == null ? new Swaps(databases.count()) : before;
-        moved.exchange(one, other);
-        swaps = moved;
+        var currentSwaps = before == null ? new Swaps(databases.count()) : before;
+        currentSwaps.exchange(one, other);
+        swaps = currentSwaps;
         VarHandle.releaseFence(); // pairs with the fence in isEmpty
     }
 
@@ -243,7 +248,7 @@ public final class Snapshot {
         for (int slot = 0; slot < HashSlot.COUNT && !cancelled; slot++) {
             long root = database.words.get(slot);
             SegmentedHashTable.forEachSegment(root, word -> {
-                if (!isThrough(word)) {
+                if (!isSegmentDone(word)) {
                     Segment.forEach(word, record -> {
                         if (!has(word, record) && tryDeduct(record, leftBytes)) {
                             handOver(database.number, word, record, exporter);
@@ -269,7 +274,7 @@ public final class Snapshot {
 
     /// Marks a record, so that it is not passed to the sink. The slot is locked.
     void skip(long word, long record) {
-        if (!isThrough(word)) {
+        if (!isSegmentDone(word)) {
             beginMarks(word);
             KeyRecord.setHandedOver(record, true);
         }

@@ -241,8 +241,8 @@ public final class SortedSets {
 
     private void putPacked(Slice name, double score) {
         long entry = search.find(value(), name);
-        boolean stays = entry != 0 || fits(access.encodings(), ScoredPack.count(value()) + 1L, name.length());
-        if (!stays || !Listpack.mayGrow(Listpack.bytes(value()), name.length() + (long) Doubles.LENGTH_MAX, 2)) {
+        boolean staysPacked = entry != 0 || fits(access.encodings(), ScoredPack.count(value()) + 1L, name.length());
+        if (!staysPacked || !Listpack.mayGrow(Listpack.bytes(value()), name.length() + (long) Doubles.LENGTH_MAX, 2)) {
             unpack();
             members.put(name, score);
             return;
@@ -250,7 +250,7 @@ public final class SortedSets {
         if (entry != 0) {
             Listpack.remove(value(), entry, 2);
         }
-        long place = pack.place(value(), name, score);
+        long place = pack.insertionOffset(value(), name, score);
         int bytes = Listpack.bytes(value());
         resize(bytes + pack.bytes(name, score));
         pack.insert(value(), place, name, score);
@@ -306,7 +306,7 @@ public final class SortedSets {
         }
         changes += (int) removed;
         if (removed == count()) {
-            drop();
+            removeKey();
         } else if (packed) {
             Listpack.remove(value(), ScoredPack.seek(value(), rank), (int) (2 * removed));
             resize(Listpack.bytes(value()));
@@ -315,7 +315,7 @@ public final class SortedSets {
         }
     }
 
-    private void drop() {
+    private void removeKey() {
         table.find(key);
         table.remove();
         record = 0;
@@ -330,9 +330,9 @@ public final class SortedSets {
         access.changed(key, event);
         if (count() == 0) {
             if (record != 0) {
-                drop();
+                removeKey();
             }
-            access.tell(key, Event.DEL);
+            access.reportEvent(key, Event.DEL);
         }
     }
 }

@@ -20,12 +20,12 @@ final class StreamType implements ValueType {
 
     @Override
     public long extent(int encoding, long value) {
-        return StreamMemory.pieces(value) * ENTRIES_PER_CHUNK;
+        return StreamMemory.blocks(value) * ENTRIES_PER_CHUNK;
     }
 
     @Override
     public long blocks(int encoding, long value) {
-        return StreamMemory.pieces(value);
+        return StreamMemory.blocks(value);
     }
 
     @Override

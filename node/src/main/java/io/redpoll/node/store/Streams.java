@@ -74,7 +74,7 @@ public final class Streams extends StreamEditor {
 
     /// Reports an additional event of the same command.
     public void tell(Event event) {
-        access.tell(key, event);
+        access.reportEvent(key, event);
     }
 
     @Override

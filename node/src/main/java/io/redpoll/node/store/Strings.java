@@ -66,7 +66,7 @@ public final class Strings {
         Memory.copy(value.address(), KeyRecord.valueAddress(record), length);
         access.changed(key, event);
         if (expiresAtMs >= 0 && event != Event.RESTORE) {
-            access.tell(key, Event.EXPIRE);
+            access.reportEvent(key, Event.EXPIRE);
         }
     }
 

@@ -37,10 +37,10 @@ final class ValueMover {
     }
 
     long moveTable(long home, long position) {
-        return table(home, position, moveMember);
+        return moveSegments(home, position, moveMember);
     }
 
-    private long table(long home, long position, LongConsumer cells) {
+    private long moveSegments(long home, long position, LongConsumer cells) {
         long root = MemberTable.root(home);
         if (root == 0) {
             return 0;
@@ -55,7 +55,7 @@ final class ValueMover {
     long moveScoredTable(long home, long position) {
         if ((position & 1) == 0) {
             scoredHome = home;
-            long next = table(home, position, moveScored);
+            long next = moveSegments(home, position, moveScored);
             return next == 0 ? 1 : next;
         }
         long root = ScoredTable.root(home);
@@ -63,7 +63,7 @@ final class ValueMover {
         long rank = position >>> 1;
         for (int leaves = 0; leaves < BlockMover.STEP && rank < count; leaves++) {
             root = tree.move(mover, root, rank);
-            rank = tree.rankBehind();
+            rank = tree.rankAfterMove();
         }
         ScoredTable.setRoot(home, root);
         return rank < count ? (rank << 1) + 1 : 0;

@@ -5,7 +5,7 @@ final class ValueWork {
     /// Event loops do not wait for a lock whose holder has more work than this: about 10 ms.
     static final long BRIEF_STEPS_MAX = 100_000;
 
-    private static final int BYTES_IN_A_STEP = 128;
+    private static final int BYTES_PER_STEP = 128;
 
     /// How many elements are measured to estimate the bytes of a value.
     private static final int SAMPLES = 1000;
@@ -14,7 +14,7 @@ final class ValueWork {
 
     /// One step for each element outside the record, and for each 128 bytes in it.
     static long extent(long record) {
-        return KeyRecord.valueLength(record) / BYTES_IN_A_STEP
+        return KeyRecord.valueLength(record) / BYTES_PER_STEP
                 + ExternalValues.extent(KeyRecord.kind(record), KeyRecord.valueAddress(record));
     }
 
@@ -25,6 +25,6 @@ final class ValueWork {
                 ? steps
                 : steps
                         + ExternalValues.bytes(KeyRecord.kind(record), KeyRecord.valueAddress(record), SAMPLES)
-                                / BYTES_IN_A_STEP;
+                                / BYTES_PER_STEP;
     }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// An id is kept until it expires, or until its producer has too many. Adding an id also removes the expired ids of two
 /// other producers, so that producers which never come back are forgotten.
 public final class ProducerIds {
-    private static final int CLEANED_WITH_EACH = 2;
+    private static final int CLEANED_PER_ADD = 2;
 
     private final StreamEditor stream;
     private final SlabCache cache;
@@ -34,13 +34,13 @@ public final class ProducerIds {
     /// The entry that the producer has added with this id; null if there was none, or if the id was forgotten.
     public @Nullable StreamId find(Slice producer, Slice id) {
         long block = StreamRoot.producers(stream.root());
-        long of = block == 0 ? 0 : NamedBlocks.find(Memory.getLong(block + LIST), producer);
-        long found = of == 0 ? 0 : NamedBlocks.find(StreamProducers.byName(of), id);
+        long producerBlock = block == 0 ? 0 : NamedBlocks.find(Memory.getLong(block + LIST), producer);
+        long found = producerBlock == 0 ? 0 : NamedBlocks.find(StreamProducers.byName(producerBlock), id);
         if (found == 0) {
             return null;
         }
         var entry = StreamProducers.entry(found);
-        return isOld(block, entry.ms()) ? null : entry;
+        return isExpired(block, entry.ms()) ? null : entry;
     }
 
     /// Counts an entry that was sent again.
@@ -50,7 +50,7 @@ public final class ProducerIds {
     }
 
     /// @param entryMs unsigned, so that the expired ids of a producer are always its first ones
-    private boolean isOld(long block, long entryMs) {
+    private boolean isExpired(long block, long entryMs) {
         return entryMs >= 0 && entryMs <= stream.nowMs() - 1000L * Memory.getInt(block + StreamProducers.SECONDS);
     }
 
@@ -73,7 +73,7 @@ public final class ProducerIds {
         Memory.putLong(added + StreamProducers.ENTRY + 8, entry.seq());
         Memory.putLong(opened + BY_ENTRY, tree.insert(StreamProducers.byEntry(opened), entry.ms(), entry.seq(), added));
         Memory.putLong(opened + BY_NAME, NamedBlocks.add(cache, StreamProducers.byName(opened), added, id));
-        for (int i = 0; i < CLEANED_WITH_EACH; i++) {
+        for (int i = 0; i < CLEANED_PER_ADD; i++) {
             cleanNext(block, opened);
         }
     }
@@ -120,7 +120,7 @@ public final class ProducerIds {
     /// Removes the expired ids of a producer, and then its oldest ids until at most `kept` are left.
     private void removeOld(long block, long producer, int kept) {
         while (cursor.first(StreamProducers.byEntry(producer))
-                && (isOld(block, cursor.first()) || AddressList.count(StreamProducers.byName(producer)) > kept)) {
+                && (isExpired(block, cursor.first()) || AddressList.count(StreamProducers.byName(producer)) > kept)) {
             remove(producer, cursor.item());
         }
     }

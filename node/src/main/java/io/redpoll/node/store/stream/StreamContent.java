@@ -61,13 +61,13 @@ public final class StreamContent {
     public void forEachChunk(ChunkVisitor visitor) {
         var packed = new Slice();
         long chunks = StreamRoot.chunks(root);
-        if (chunks == StreamRoot.CHUNK_BEHIND) {
-            long chunk = StreamRoot.chunkBehind(root);
+        if (chunks == StreamRoot.INLINE_CHUNK) {
+            long chunk = StreamRoot.inlineChunk(root);
             visitor.visit(
                     StreamRoot.chunkMs(root), StreamRoot.chunkSeq(root), packed.point(chunk, Listpack.bytes(chunk)));
         } else {
             var cursor = new TreeCursor();
-            for (boolean is = cursor.first(chunks); is; is = cursor.next()) {
+            for (boolean hasEntry = cursor.first(chunks); hasEntry; hasEntry = cursor.next()) {
                 packed.point(cursor.item(), Listpack.bytes(cursor.item()));
                 visitor.visit(cursor.first(), cursor.second(), packed);
             }
@@ -101,19 +101,19 @@ public final class StreamContent {
     }
 
     /// How many entries a group has not read yet; [StreamGroup#UNKNOWN] if that cannot be computed.
-    public long lag(StreamGroup of) {
+    public long lag(StreamGroup consumerGroup) {
         if (added() == 0) {
             return 0;
         }
-        if (of.read() != StreamGroup.UNKNOWN && !hasDeletedBehind(of.last())) {
-            return added() - of.read();
+        if (consumerGroup.read() != StreamGroup.UNKNOWN && !hasDeletedFrom(consumerGroup.last())) {
+            return added() - consumerGroup.read();
         }
-        long read = readUpTo(of.last());
+        long read = readUpTo(consumerGroup.last());
         return read == StreamGroup.UNKNOWN ? read : added() - read;
     }
 
     /// Whether an entry with this id or a greater one may have been deleted.
-    boolean hasDeletedBehind(StreamId id) {
+    boolean hasDeletedFrom(StreamId id) {
         return length() > 0 && !deleted().equals(StreamId.MIN) && !deleted().isBefore(id);
     }
 

@@ -38,9 +38,9 @@ public abstract class StreamEditor {
     /// worth their overhead.
     private static final int REPEATED_NAMES_BYTES_MIN = 1024;
 
-    private static final int FIELDS_SKIPPED_IN_A_STEP = 10;
-    private static final int FIELDS_WRITTEN_IN_A_STEP = 2;
-    private static final int BYTES_WRITTEN_IN_A_STEP = 200;
+    private static final int FIELDS_SKIPPED_PER_STEP = 10;
+    private static final int FIELDS_WRITTEN_PER_STEP = 2;
+    private static final int BYTES_WRITTEN_PER_STEP = 200;
 
     private final SlabCache cache;
     private final CountedTree tree;
@@ -147,13 +147,13 @@ public abstract class StreamEditor {
     /// The most work, in units of 100 ns, that wide entries add to the search for an id. A search walks over all
     /// their fields. The stream must exist.
     public long lookupSteps() {
-        return StreamRoot.widest(root()) / FIELDS_SKIPPED_IN_A_STEP;
+        return StreamRoot.widest(root()) / FIELDS_SKIPPED_PER_STEP;
     }
 
     /// Like [#lookupSteps()], for finding an entry and writing it to a reply.
     public long replySteps() {
-        return (long) StreamRoot.widest(root()) / FIELDS_WRITTEN_IN_A_STEP
-                + StreamRoot.largest(root()) / BYTES_WRITTEN_IN_A_STEP;
+        return (long) StreamRoot.widest(root()) / FIELDS_WRITTEN_PER_STEP
+                + StreamRoot.largest(root()) / BYTES_WRITTEN_PER_STEP;
     }
 
     /// Whether an entry with these names and values is small enough for a chunk.
@@ -204,7 +204,7 @@ public abstract class StreamEditor {
                 return;
             }
             StreamChunk.createEmpty(allocateChunk(id, bytes), shared.words(), 0, shared.count());
-            StreamRoot.noteEntry(root(), shared.count(), 0);
+            StreamRoot.trackEntrySize(root(), shared.count(), 0);
         }
         if (goToLastChunk() && fits(textBytes, pairs)) {
             appendToChunk(id, words, 0, pairs);
@@ -221,7 +221,7 @@ public abstract class StreamEditor {
             StreamRoot.setId(root, StreamRoot.FIRST, id.ms(), id.seq());
         }
         StreamRoot.setLength(root, StreamRoot.length(root) + 1);
-        StreamRoot.noteEntry(root, pairs, textBytes);
+        StreamRoot.trackEntrySize(root, pairs, textBytes);
         StreamRoot.setAdded(root, incremented(StreamRoot.added(root)));
         StreamRoot.setId(root, StreamRoot.LAST, id.ms(), id.seq());
     }
@@ -285,10 +285,10 @@ public abstract class StreamEditor {
         if (StreamRoot.chunks(root()) == StreamRoot.NO_CHUNK && bytes <= CHUNK_BYTES_MAX) {
             resizeValue(StreamRoot.BYTES + bytes);
             StreamRoot.setChunkId(root(), id.ms(), id.seq());
-            StreamRoot.setChunks(root(), StreamRoot.CHUNK_BEHIND);
-            return StreamRoot.chunkBehind(root());
+            StreamRoot.setChunks(root(), StreamRoot.INLINE_CHUNK);
+            return StreamRoot.inlineChunk(root());
         }
-        if (StreamRoot.chunks(root()) == StreamRoot.CHUNK_BEHIND) {
+        if (StreamRoot.chunks(root()) == StreamRoot.INLINE_CHUNK) {
             moveChunkOut();
         }
         long added = cache.allocate(bytes);
@@ -298,8 +298,8 @@ public abstract class StreamEditor {
 
     /// Moves the chunk in the key's record to a block of its own.
     private void moveChunkOut() {
-        long behind = StreamRoot.chunkBehind(root());
-        long block = StreamMemory.copyBlock(cache, behind, StreamChunk.blockBytes(behind));
+        long inline = StreamRoot.inlineChunk(root());
+        long block = StreamMemory.copyBlock(cache, inline, StreamChunk.blockBytes(inline));
         StreamRoot.setChunks(root(), tree.insert(0, StreamRoot.chunkMs(root()), StreamRoot.chunkSeq(root()), block));
         resizeValue(StreamRoot.BYTES);
     }
@@ -324,11 +324,11 @@ public abstract class StreamEditor {
 
     /// Goes to the last chunk; returns whether there is one.
     private boolean goToLastChunk() {
-        return StreamRoot.hasTree(root()) ? goTo(tree.last(StreamRoot.chunks(root()), cursor)) : goToChunkBehind();
+        return StreamRoot.hasTree(root()) ? goTo(tree.last(StreamRoot.chunks(root()), cursor)) : goToInlineChunk();
     }
 
     private boolean goToFirstChunk() {
-        return StreamRoot.hasTree(root()) ? goTo(cursor.first(StreamRoot.chunks(root()))) : goToChunkBehind();
+        return StreamRoot.hasTree(root()) ? goTo(cursor.first(StreamRoot.chunks(root()))) : goToInlineChunk();
     }
 
     private boolean goTo(boolean found) {
@@ -340,11 +340,11 @@ public abstract class StreamEditor {
         return found;
     }
 
-    private boolean goToChunkBehind() {
+    private boolean goToInlineChunk() {
         if (StreamRoot.chunks(root()) == StreamRoot.NO_CHUNK) {
             return false;
         }
-        chunk = StreamRoot.chunkBehind(root());
+        chunk = StreamRoot.inlineChunk(root());
         chunkMs = StreamRoot.chunkMs(root());
         chunkSeq = StreamRoot.chunkSeq(root());
         return true;
@@ -354,7 +354,7 @@ public abstract class StreamEditor {
     private void resizeChunk(long bytes) {
         if (!StreamRoot.hasTree(root())) {
             resizeValue(StreamRoot.BYTES + bytes);
-            chunk = StreamRoot.chunkBehind(root());
+            chunk = StreamRoot.inlineChunk(root());
             return;
         }
         long resized = StreamMemory.resize(cache, chunk, StreamChunk.blockBytes(chunk), bytes);
@@ -446,8 +446,9 @@ public abstract class StreamEditor {
     }
 
     private void findFirst() {
-        boolean is = changedEntries.openAll(root()).next();
-        StreamRoot.setId(root(), StreamRoot.FIRST, is ? changedEntries.ms() : 0, is ? changedEntries.seq() : 0);
+        boolean hasEntry = changedEntries.openAll(root()).next();
+        StreamRoot.setId(
+                root(), StreamRoot.FIRST, hasEntry ? changedEntries.ms() : 0, hasEntry ? changedEntries.seq() : 0);
     }
 
     /// Trims the current stream, if it exists; returns how many entries were removed.
@@ -466,22 +467,22 @@ public abstract class StreamEditor {
 
     private long trimChunks(StreamTrim trim) {
         long removed = 0;
-        boolean forgets = trim.references() == StreamTrim.References.DELETE;
+        boolean removesReferences = trim.references() == StreamTrim.References.DELETE;
         while (isTooLong(trim, 0) && goToFirstChunk()) {
             long live = StreamChunk.live(chunk);
             if (trim.limit() > 0 && removed + live > trim.limit()) {
                 return removed;
             }
-            if (!isWhole(trim, live)) {
-                long trimmed = trim.isApproximate() ? 0 : trimInChunk(trim, forgets);
+            if (!isWholeChunkTrimmed(trim, live)) {
+                long trimmed = trim.isApproximate() ? 0 : trimInChunk(trim, removesReferences);
                 removed += trimmed;
                 if (trimmed < live) {
                     return removed;
                 }
                 continue; // after XSETID, a deleted entry can have a greater id than those of the next chunk
             }
-            if (forgets) {
-                forgetChunk();
+            if (removesReferences) {
+                removeReferencesToChunk();
             }
             removeChunk();
             StreamRoot.setLength(root(), StreamRoot.length(root()) - live);
@@ -496,7 +497,7 @@ public abstract class StreamEditor {
     }
 
     /// Whether all entries of the chunk must be removed.
-    private boolean isWhole(StreamTrim trim, long live) {
+    private boolean isWholeChunkTrimmed(StreamTrim trim, long live) {
         if (!trim.byId()) {
             return StreamRoot.length(root()) - live >= trim.maxLength();
         }
@@ -509,13 +510,13 @@ public abstract class StreamEditor {
         return new StreamId(chunkMs + Listpack.number(ms), chunkSeq + Listpack.number(Listpack.next(ms)));
     }
 
-    private long trimInChunk(StreamTrim trim, boolean forgets) {
+    private long trimInChunk(StreamTrim trim, boolean removesReferences) {
         long first = chunk;
         long flagged = 0;
         changedEntries.openAll(root());
-        while (changedEntries.next() && changedEntries.chunk() == first && isToGo(trim, flagged)) {
+        while (changedEntries.next() && changedEntries.chunk() == first && isToBeTrimmed(trim, flagged)) {
             StreamChunk.delete(first, changedEntries.entry());
-            if (forgets) {
+            if (removesReferences) {
                 groups.forget(changedEntries.ms(), changedEntries.seq());
             }
             flagged++;
@@ -526,11 +527,11 @@ public abstract class StreamEditor {
         return flagged;
     }
 
-    private boolean isToGo(StreamTrim trim, long flagged) {
+    private boolean isToBeTrimmed(StreamTrim trim, long flagged) {
         return trim.byId() ? changedEntries.id().isBefore(trim.minId()) : isTooLong(trim, flagged);
     }
 
-    private void forgetChunk() {
+    private void removeReferencesToChunk() {
         long first = chunk;
         changedEntries.openAll(root());
         while (changedEntries.next() && changedEntries.chunk() == first) {

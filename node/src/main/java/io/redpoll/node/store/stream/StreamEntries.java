@@ -58,11 +58,11 @@ public final class StreamEntries {
     }
 
     /// Begins before the first entry of a chunk that belongs to no stream.
-    StreamEntries openChunk(long only, long onlyMs, long onlySeq) {
+    StreamEntries openChunk(long detached, long detachedMs, long detachedSeq) {
         limit(StreamId.MIN, StreamId.MAX);
         isBackward = false;
         hasTree = false;
-        enter(only, onlyMs, onlySeq);
+        enter(detached, detachedMs, detachedSeq);
         return this;
     }
 
@@ -124,8 +124,8 @@ public final class StreamEntries {
         entry = 0;
         chunk = 0;
         hasTree = StreamRoot.hasTree(root);
-        if (StreamRoot.chunks(root) == StreamRoot.CHUNK_BEHIND) {
-            enter(StreamRoot.chunkBehind(root), StreamRoot.chunkMs(root), StreamRoot.chunkSeq(root));
+        if (StreamRoot.chunks(root) == StreamRoot.INLINE_CHUNK) {
+            enter(StreamRoot.inlineChunk(root), StreamRoot.chunkMs(root), StreamRoot.chunkSeq(root));
         }
         return hasTree;
     }

@@ -16,7 +16,7 @@ public final class StreamGroups {
     private final CountedTree tree;
     private final TreeCursor cursor = new TreeCursor();
     private final PendingEntries pending = new PendingEntries();
-    private final StreamGroup any = new StreamGroup();
+    private final StreamGroup groupView = new StreamGroup();
     private final StreamConsumer created = new StreamConsumer();
 
     StreamGroups(StreamEditor stream, SlabCache cache, CountedTree tree) {
@@ -50,8 +50,8 @@ public final class StreamGroups {
     void limitReads() {
         long list = StreamRoot.groups(stream.root());
         for (int i = 0; i < AddressList.count(list); i++) {
-            any.point(AddressList.at(list, i));
-            set(any, any.last(), any.read());
+            groupView.point(AddressList.at(list, i));
+            set(groupView, groupView.last(), groupView.read());
         }
     }
 
@@ -66,7 +66,7 @@ public final class StreamGroups {
         var content = stream.content();
         var id = new StreamId(ms, seq);
         var last = group.last();
-        boolean skipsNothing = !last.isBefore(content.first()) && !content.hasDeletedBehind(last);
+        boolean skipsNothing = !last.isBefore(content.first()) && !content.hasDeletedFrom(last);
         boolean isCounted = group.read() != StreamGroup.UNKNOWN && skipsNothing;
         set(group, id, isCounted ? StreamEditor.incremented(group.read()) : content.readUpTo(id));
     }
@@ -84,7 +84,7 @@ public final class StreamGroups {
     public void deleteConsumer(StreamGroup group, StreamConsumer consumer) {
         long own = consumer.pendingRoot();
         long all = group.pendingRoot();
-        for (boolean is = cursor.first(own); is; is = cursor.next()) {
+        for (boolean hasEntry = cursor.first(own); hasEntry; hasEntry = cursor.next()) {
             all = tree.remove(all, cursor.first(), cursor.second(), CountedTree.NO_ITEM);
             cache.free(cursor.item(), PendingEntries.BYTES);
         }
@@ -122,31 +122,31 @@ public final class StreamGroups {
     /// Records a delivery: the entry becomes pending for this consumer, and for no other one of the group.
     public void deliver(StreamGroup group, StreamConsumer consumer, long ms, long seq, long deliveredMs, long count) {
         stream.countChange();
-        noteDelivery(group, deliveredMs);
+        lowerDeliveredFrom(group, deliveredMs);
         long all = group.pendingRoot();
         if (tree.find(all, ms, seq, CountedTree.NO_ITEM, cursor)) {
             long record = cursor.item();
             long before = PendingEntries.consumer(record);
             PendingEntries.set(record, consumer.block(), deliveredMs, count);
             if (before != consumer.block()) {
-                removeOwn(before, ms, seq);
-                addOwn(consumer.block(), ms, seq, record);
+                removeFromConsumer(before, ms, seq);
+                addToConsumer(consumer.block(), ms, seq, record);
             }
             return;
         }
         long record = PendingEntries.create(cache, consumer.block(), deliveredMs, count);
         Memory.putLong(group.block() + StreamGroup.PENDING, tree.insert(all, ms, seq, record));
-        addOwn(consumer.block(), ms, seq, record);
+        addToConsumer(consumer.block(), ms, seq, record);
     }
 
     /// Records another delivery to the same consumer.
     public void deliverAgain(StreamGroup group, PendingEntries entry, long nowMs) {
         entry.deliverAgain(nowMs);
-        noteDelivery(group, nowMs);
+        lowerDeliveredFrom(group, nowMs);
         stream.countChange();
     }
 
-    private static void noteDelivery(StreamGroup group, long deliveredMs) {
+    private static void lowerDeliveredFrom(StreamGroup group, long deliveredMs) {
         if (deliveredMs < group.deliveredFromMs()) {
             deliveredFrom(group, deliveredMs);
         }
@@ -157,12 +157,12 @@ public final class StreamGroups {
         Memory.putLong(group.block() + StreamGroup.DELIVERED_FROM, ms);
     }
 
-    private void addOwn(long consumer, long ms, long seq, long record) {
+    private void addToConsumer(long consumer, long ms, long seq, long record) {
         long at = consumer + StreamConsumer.PENDING;
         Memory.putLong(at, tree.insert(Memory.getLong(at), ms, seq, record));
     }
 
-    private void removeOwn(long consumer, long ms, long seq) {
+    private void removeFromConsumer(long consumer, long ms, long seq) {
         long at = consumer + StreamConsumer.PENDING;
         Memory.putLong(at, tree.remove(Memory.getLong(at), ms, seq, CountedTree.NO_ITEM));
     }
@@ -180,7 +180,7 @@ public final class StreamGroups {
             return false;
         }
         Memory.putLong(at, all);
-        removeOwn(PendingEntries.consumer(record), ms, seq);
+        removeFromConsumer(PendingEntries.consumer(record), ms, seq);
         cache.free(record, PendingEntries.BYTES);
         stream.countChange();
         return true;
@@ -198,9 +198,9 @@ public final class StreamGroups {
     public boolean isReferred(StreamId id) {
         long list = StreamRoot.groups(stream.root());
         for (int i = 0; i < AddressList.count(list); i++) {
-            any.point(AddressList.at(list, i));
-            if (id.isAfter(any.last())
-                    || tree.find(any.pendingRoot(), id.ms(), id.seq(), CountedTree.NO_ITEM, cursor)) {
+            groupView.point(AddressList.at(list, i));
+            if (id.isAfter(groupView.last())
+                    || tree.find(groupView.pendingRoot(), id.ms(), id.seq(), CountedTree.NO_ITEM, cursor)) {
                 return true;
             }
         }

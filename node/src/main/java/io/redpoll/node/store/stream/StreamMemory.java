@@ -15,21 +15,21 @@ public final class StreamMemory {
     private StreamMemory() {}
 
     /// About how many blocks there are to free. With too many groups or producers to visit, it is a high guess.
-    public static long pieces(long root) {
-        long pieces = StreamRoot.hasTree(root) ? CountedTree.count(StreamRoot.chunks(root)) : 0;
+    public static long blocks(long root) {
+        long blocks = StreamRoot.hasTree(root) ? CountedTree.count(StreamRoot.chunks(root)) : 0;
         long groups = StreamRoot.groups(root);
         long producers = StreamRoot.producers(root);
         long owners = (long) AddressList.count(groups) + StreamProducers.count(producers);
         if (owners > VISITED_MAX) {
-            return pieces + owners * VISITED_MAX;
+            return blocks + owners * VISITED_MAX;
         }
         for (int i = 0; i < AddressList.count(groups); i++) {
             long group = AddressList.at(groups, i);
-            pieces += 1
+            blocks += 1
                     + CountedTree.count(pending(group))
                     + AddressList.count(Memory.getLong(group + StreamGroup.CONSUMERS));
         }
-        return pieces + StreamProducers.pieces(producers);
+        return blocks + StreamProducers.blocks(producers);
     }
 
     /// The total size of a stream in bytes.
@@ -39,7 +39,7 @@ public final class StreamMemory {
             long chunks = StreamRoot.chunks(root);
             bytes += CountedTree.bytes(chunks);
             var cursor = new TreeCursor();
-            for (boolean is = cursor.first(chunks); is; is = cursor.next()) {
+            for (boolean hasEntry = cursor.first(chunks); hasEntry; hasEntry = cursor.next()) {
                 bytes += SizeClass.round(StreamChunk.blockBytes(cursor.item()));
             }
         }
@@ -67,7 +67,7 @@ public final class StreamMemory {
         if (StreamRoot.hasTree(root)) {
             long chunks = StreamRoot.chunks(root);
             var cursor = new TreeCursor();
-            for (boolean is = cursor.first(chunks); is; is = cursor.next()) {
+            for (boolean hasEntry = cursor.first(chunks); hasEntry; hasEntry = cursor.next()) {
                 cache.free(cursor.item(), StreamChunk.blockBytes(cursor.item()));
             }
             CountedTree.free(cache, chunks);
@@ -83,7 +83,7 @@ public final class StreamMemory {
     /// Frees a group with its consumers and their pending entries.
     static void freeGroup(SlabCache cache, long group) {
         var cursor = new TreeCursor();
-        for (boolean is = cursor.first(pending(group)); is; is = cursor.next()) {
+        for (boolean hasEntry = cursor.first(pending(group)); hasEntry; hasEntry = cursor.next()) {
             cache.free(cursor.item(), PendingEntries.BYTES);
         }
         CountedTree.free(cache, pending(group));
@@ -121,7 +121,7 @@ public final class StreamMemory {
     private static long copyChunks(SlabCache cache, CountedTree tree, long chunks) {
         long copied = 0;
         var cursor = new TreeCursor();
-        for (boolean is = cursor.first(chunks); is; is = cursor.next()) {
+        for (boolean hasEntry = cursor.first(chunks); hasEntry; hasEntry = cursor.next()) {
             long chunk = copyBlock(cache, cursor.item(), StreamChunk.blockBytes(cursor.item()));
             copied = tree.insert(copied, cursor.first(), cursor.second(), chunk);
         }
@@ -140,7 +140,9 @@ public final class StreamMemory {
             long consumer = copyBlock(cache, before, NamedBlocks.bytes(before));
             copiedConsumers = NamedBlocks.add(cache, copiedConsumers, consumer, NamedBlocks.name(consumer, name));
             long own = 0;
-            for (boolean is = cursor.first(Memory.getLong(before + StreamConsumer.PENDING)); is; is = cursor.next()) {
+            for (boolean hasEntry = cursor.first(Memory.getLong(before + StreamConsumer.PENDING));
+                    hasEntry;
+                    hasEntry = cursor.next()) {
                 long record = cursor.item();
                 long copied = PendingEntries.create(
                         cache, consumer, PendingEntries.deliveredMs(record), PendingEntries.count(record));

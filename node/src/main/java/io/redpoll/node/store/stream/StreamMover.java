@@ -72,7 +72,7 @@ public final class StreamMover {
         }
         chunks = tree.move(mover, chunks, rank);
         StreamRoot.setChunks(root, chunks);
-        for (tree.atRank(chunks, rank, cursor); rank < tree.rankBehind(); rank++, cursor.next()) {
+        for (tree.atRank(chunks, rank, cursor); rank < tree.rankAfterMove(); rank++, cursor.next()) {
             replaceItem(chunks, cursor.item(), mover.move(cursor.item(), StreamChunk.blockBytes(cursor.item())));
         }
     }
@@ -82,7 +82,7 @@ public final class StreamMover {
         long pending = Memory.getLong(block + StreamGroup.PENDING);
         if (rank < CountedTree.count(pending)) {
             Memory.putLong(block + StreamGroup.PENDING, tree.move(mover, pending, rank));
-            rank = tree.rankBehind();
+            rank = tree.rankAfterMove();
             return;
         }
         long list = block + StreamGroup.CONSUMERS;
@@ -109,7 +109,7 @@ public final class StreamMover {
         }
         if (CountedTree.count(pending) <= PENDING_MAX || MemoryCeiling.isAtLimitWith(0)) {
             long moved = NamedBlocks.move(mover, consumers, consumer);
-            for (boolean is = moved != block && cursor.first(pending); is; is = cursor.next()) {
+            for (boolean hasEntry = moved != block && cursor.first(pending); hasEntry; hasEntry = cursor.next()) {
                 PendingEntries.setConsumer(cursor.item(), moved);
             }
         }
@@ -119,7 +119,7 @@ public final class StreamMover {
 
     /// Moves the records of the leaf that was moved last.
     private void moveRecords(long ofConsumer, long ofGroup) {
-        for (tree.atRank(ofConsumer, rank, cursor); rank < tree.rankBehind(); rank++, cursor.next()) {
+        for (tree.atRank(ofConsumer, rank, cursor); rank < tree.rankAfterMove(); rank++, cursor.next()) {
             long record = cursor.item();
             long moved = mover.move(record, PendingEntries.BYTES);
             replaceItem(ofConsumer, record, moved);
@@ -155,7 +155,7 @@ public final class StreamMover {
         Memory.putLong(block + StreamProducers.BY_NAME, byName);
         byEntry = tree.move(mover, byEntry, rank);
         Memory.putLong(block + StreamProducers.BY_ENTRY, byEntry);
-        for (tree.atRank(byEntry, rank, cursor); rank < tree.rankBehind(); rank++, cursor.next()) {
+        for (tree.atRank(byEntry, rank, cursor); rank < tree.rankAfterMove(); rank++, cursor.next()) {
             long id = cursor.item();
             replaceItem(
                     byEntry,

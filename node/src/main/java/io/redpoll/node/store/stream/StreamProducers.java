@@ -96,7 +96,7 @@ public final class StreamProducers {
         long at = AddressList.at(list(), producer);
         NamedBlocks.name(at, producerName);
         var cursor = new TreeCursor();
-        for (boolean is = cursor.first(byEntry(at)); is; is = cursor.next()) {
+        for (boolean hasEntry = cursor.first(byEntry(at)); hasEntry; hasEntry = cursor.next()) {
             var entry = new StreamId(cursor.first(), cursor.second());
             visitor.visit(producerName, NamedBlocks.name(cursor.item(), idName), entry);
         }
@@ -129,7 +129,7 @@ public final class StreamProducers {
     }
 
     /// About how many blocks there are to free.
-    static long pieces(long block) {
+    static long blocks(long block) {
         return block == 0 ? 0 : new StreamProducers().point(block).ids();
     }
 

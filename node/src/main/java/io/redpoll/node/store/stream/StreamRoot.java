@@ -26,7 +26,7 @@ final class StreamRoot {
     static final int BYTES = 112;
 
     static final long NO_CHUNK = 0;
-    static final long CHUNK_BEHIND = 1;
+    static final long INLINE_CHUNK = 1;
 
     static final int LAST = 8;
     static final int FIRST = 24;
@@ -92,7 +92,7 @@ final class StreamRoot {
         return Memory.getInt(root + LARGEST);
     }
 
-    static void noteEntry(long root, int fields, long bytes) {
+    static void trackEntrySize(long root, int fields, long bytes) {
         Memory.putInt(root + WIDEST, Math.max(widest(root), fields));
         Memory.putInt(root + LARGEST, Math.clamp(bytes, largest(root), Integer.MAX_VALUE));
     }
@@ -107,7 +107,7 @@ final class StreamRoot {
 
     /// Whether the chunks are in a tree.
     static boolean hasTree(long root) {
-        return chunks(root) > CHUNK_BEHIND;
+        return chunks(root) > INLINE_CHUNK;
     }
 
     static long groups(long root) {
@@ -139,7 +139,7 @@ final class StreamRoot {
         Memory.putLong(root + CHUNK_ID + 8, seq);
     }
 
-    static long chunkBehind(long root) {
+    static long inlineChunk(long root) {
         return root + BYTES;
     }
 }

@@ -50,7 +50,7 @@ public class CountedTree {
     private int index;
 
     private long removedItem;
-    private long rankBehind;
+    private long rankAfterMove;
 
     /// @param keyBytes 8 or 16
     public CountedTree(SlabCache cache, int keyBytes) {
@@ -92,14 +92,14 @@ public class CountedTree {
             int count = TreeNode.count(leaf);
             leaf = rebuilt(leaf, count + 1 + (count >>> 1));
         }
-        TreeNode.open(leaf, index);
+        TreeNode.insertGap(leaf, index);
         write(leaf, index, first, second, item);
         if (depth == 0) {
             return leaf;
         }
         boolean isFirst = index == 0;
         for (int d = depth - 1; d >= 0; d--) {
-            TreeNode.addBelow(nodes[d], indexes[d], 1);
+            TreeNode.addEntriesBelow(nodes[d], indexes[d], 1);
             if (isFirst) {
                 TreeNode.copyFirst(nodes[d], indexes[d], d == depth - 1 ? leaf : nodes[d + 1]);
                 isFirst = indexes[d] == 0;
@@ -123,32 +123,32 @@ public class CountedTree {
             return root;
         }
         removedItem = item(leaf, index);
-        return take(root, 1);
+        return removeEntries(root, 1);
     }
 
     /// Moves the nodes on the path to the entry at a rank, if they are in regions that are being emptied.
     ///
-    /// @return the new root; [#rankBehind()] then returns the first rank of the next leaf
+    /// @return the new root; [#rankAfterMove()] then returns the first rank of the next leaf
     public long move(BlockMover mover, long root, long rank) {
         long top = mover.move(root, TreeNode.bytes(root));
         long node = top;
         long left = rank;
         while (TreeNode.level(node) > 0) {
             int child = 0;
-            long below = TreeNode.below(node, 0);
+            long below = TreeNode.entriesBelow(node, 0);
             while (left >= below) {
                 left -= below;
-                below = TreeNode.below(node, ++child);
+                below = TreeNode.entriesBelow(node, ++child);
             }
             node = TreeNode.moveChild(mover, node, child);
         }
-        rankBehind = rank - left + TreeNode.count(node);
+        rankAfterMove = rank - left + TreeNode.count(node);
         return top;
     }
 
     /// The rank after the leaf that [#move(Mover, long, long)] has reached.
-    public long rankBehind() {
-        return rankBehind;
+    public long rankAfterMove() {
+        return rankAfterMove;
     }
 
     /// The item of the entry that [#remove(long, long, long, long)] removed, or [#NO_ITEM].
@@ -166,7 +166,7 @@ public class CountedTree {
         while (left > 0) {
             descendTo(after, rank);
             int taken = (int) Math.min(left, TreeNode.count(leaf) - index);
-            after = take(after, taken);
+            after = removeEntries(after, taken);
             left -= taken;
         }
         return after;
@@ -308,7 +308,7 @@ public class CountedTree {
         long rank = index;
         for (int d = 0; d < depth; d++) {
             for (int i = 0; i < indexes[d]; i++) {
-                rank += TreeNode.below(nodes[d], i);
+                rank += TreeNode.entriesBelow(nodes[d], i);
             }
         }
         return rank;
@@ -342,10 +342,10 @@ public class CountedTree {
         depth = 0;
         while (TreeNode.level(node) > 0) {
             int child = 0;
-            long below = TreeNode.below(node, 0);
+            long below = TreeNode.entriesBelow(node, 0);
             while (left >= below) {
                 left -= below;
-                below = TreeNode.below(node, ++child);
+                below = TreeNode.entriesBelow(node, ++child);
             }
             nodes[depth] = node;
             indexes[depth++] = child;
@@ -355,8 +355,8 @@ public class CountedTree {
         index = (int) left;
     }
 
-    /// How many of a node's entries are less than the search target or, if `orAreIt`, less than or equal to it.
-    private int search(long node, boolean orAreIt) {
+    /// How many of a node's entries are less than the search target or, if `orEqual`, less than or equal to it.
+    private int search(long node, boolean orEqual) {
         int bytes = TreeNode.entryBytes(node);
         long entries = TreeNode.entry(node, 0);
         int low = 0;
@@ -364,7 +364,7 @@ public class CountedTree {
         while (low < high) {
             int middle = (low + high) >>> 1;
             int order = compare(entries + (long) middle * bytes);
-            if (order < 0 || (order == 0 && orAreIt)) {
+            if (order < 0 || (order == 0 && orEqual)) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -427,23 +427,23 @@ public class CountedTree {
         boolean goesRight = index >= kept && !atStart;
         long target = goesRight ? right : leaf;
         int place = goesRight ? index - kept : index;
-        TreeNode.open(target, place);
+        TreeNode.insertGap(target, place);
         write(target, place, first, second, item);
 
         long left = leaf;
         for (int d = depth - 1; d >= 0; d--) {
             long node = nodes[d];
-            TreeNode.describe(node, indexes[d], left);
+            TreeNode.updateChildEntry(node, indexes[d], left);
             long added = right;
             right = 0;
             if (added != 0) {
                 int at = indexes[d] + 1;
                 if (TreeNode.count(node) < innerCapacity) {
-                    describeNew(node, at, added);
+                    insertChild(node, at, added);
                 } else {
-                    int keeps = atEnd ? innerCapacity : atStart ? 1 : innerCapacity / 2;
-                    right = split(node, keeps);
-                    describeNew(at < keeps ? node : right, at < keeps ? at : at - keeps, added);
+                    int keptCount = atEnd ? innerCapacity : atStart ? 1 : innerCapacity / 2;
+                    right = split(node, keptCount);
+                    insertChild(at < keptCount ? node : right, at < keptCount ? at : at - keptCount, added);
                 }
             }
             left = node;
@@ -452,14 +452,14 @@ public class CountedTree {
             return root;
         }
         long above = TreeNode.create(cache, TreeNode.level(root) + 1, keyBytes, innerCapacity);
-        describeNew(above, 0, root);
-        describeNew(above, 1, right);
+        insertChild(above, 0, root);
+        insertChild(above, 1, right);
         return above;
     }
 
-    private static void describeNew(long node, int index, long child) {
-        TreeNode.open(node, index);
-        TreeNode.describe(node, index, child);
+    private static void insertChild(long node, int index, long child) {
+        TreeNode.insertGap(node, index);
+        TreeNode.updateChildEntry(node, index, child);
     }
 
     private long split(long node, int kept) {
@@ -469,29 +469,29 @@ public class CountedTree {
     }
 
     /// Removes entries of the found leaf from the found index on, and rebalances the nodes above it.
-    private long take(long root, int taken) {
-        TreeNode.close(leaf, index, taken);
+    private long removeEntries(long root, int taken) {
+        TreeNode.removeEntries(leaf, index, taken);
         long child = leaf;
         for (int d = depth - 1; d >= 0; d--) {
             long node = nodes[d];
             int at = indexes[d];
             if (TreeNode.count(child) == 0) {
-                drop(child);
-                TreeNode.close(node, at, 1);
+                freeSubtree(child);
+                TreeNode.removeEntries(node, at, 1);
             } else {
-                TreeNode.addBelow(node, at, -taken);
+                TreeNode.addEntriesBelow(node, at, -taken);
                 TreeNode.copyFirst(node, at, child);
                 if (TreeNode.count(child) <= TreeNode.capacity(child) / 3 && TreeNode.count(node) > 1) {
-                    mend(node, at == 0 ? 0 : at - 1);
+                    rebalance(node, at == 0 ? 0 : at - 1);
                 }
             }
             child = node;
         }
-        return topped(root);
+        return collapseRoot(root);
     }
 
     /// Merges two neighbouring children, or divides their entries evenly.
-    private void mend(long node, int at) {
+    private void rebalance(long node, int at) {
         long left = TreeNode.child(node, at);
         long right = TreeNode.child(node, at + 1);
         int leftCount = TreeNode.count(left);
@@ -499,9 +499,9 @@ public class CountedTree {
         int capacity = TreeNode.capacity(left);
         if (leftCount + rightCount <= capacity - capacity / 8) {
             TreeNode.moveLeft(left, right, rightCount);
-            drop(right);
-            TreeNode.addBelow(node, at, TreeNode.below(node, at + 1));
-            TreeNode.close(node, at + 1, 1);
+            freeSubtree(right);
+            TreeNode.addEntriesBelow(node, at, TreeNode.entriesBelow(node, at + 1));
+            TreeNode.removeEntries(node, at + 1, 1);
             return;
         }
         int half = (leftCount + rightCount) / 2;
@@ -510,11 +510,11 @@ public class CountedTree {
         } else {
             TreeNode.moveLeft(left, right, half - leftCount);
         }
-        TreeNode.describe(node, at, left);
-        TreeNode.describe(node, at + 1, right);
+        TreeNode.updateChildEntry(node, at, left);
+        TreeNode.updateChildEntry(node, at + 1, right);
     }
 
-    private void drop(long node) {
+    private void freeSubtree(long node) {
         if (TreeNode.level(node) == 0) {
             TreeNode.unlink(node);
         }
@@ -523,7 +523,7 @@ public class CountedTree {
 
     /// Simplifies the root after a removal: an empty tree has no root, an inner node with a single child is replaced by
     /// that child, and a small single leaf gets a smaller block.
-    private long topped(long root) {
+    private long collapseRoot(long root) {
         long top = root;
         while (TreeNode.level(top) > 0 && TreeNode.count(top) == 1) {
             long child = TreeNode.child(top, 0);

@@ -119,7 +119,7 @@ final class TreeNode {
     }
 
     /// Number of entries below a child of an inner node.
-    static long below(long node, int index) {
+    static long entriesBelow(long node, int index) {
         return Memory.getLong(entry(node, index) + keyBytes(node) + ITEM_BYTES + 8);
     }
 
@@ -131,18 +131,18 @@ final class TreeNode {
         }
         long total = 0;
         for (int i = 0; i < count; i++) {
-            total += below(node, i);
+            total += entriesBelow(node, i);
         }
         return total;
     }
 
-    static void addBelow(long node, int index, long difference) {
+    static void addEntriesBelow(long node, int index, long difference) {
         long address = entry(node, index) + keyBytes(node) + ITEM_BYTES + 8;
         Memory.putLong(address, Memory.getLong(address) + difference);
     }
 
     /// Updates an inner node's entry after a change of its child.
-    static void describe(long node, int index, long child) {
+    static void updateChildEntry(long node, int index, long child) {
         copyFirst(node, index, child);
         long address = entry(node, index) + keyBytes(node) + ITEM_BYTES;
         Memory.putLong(address, child);
@@ -155,7 +155,7 @@ final class TreeNode {
     }
 
     /// Makes room for one entry, which the caller must write.
-    static void open(long node, int index) {
+    static void insertGap(long node, int index) {
         int count = count(node);
         long address = entry(node, index);
         long bytes = (long) (count - index) * entryBytes(node);
@@ -166,7 +166,7 @@ final class TreeNode {
     }
 
     /// Removes `taken` entries.
-    static void close(long node, int index, int taken) {
+    static void removeEntries(long node, int index, int taken) {
         int count = count(node);
         long bytes = (long) (count - index - taken) * entryBytes(node);
         if (bytes > 0) {
@@ -192,7 +192,7 @@ final class TreeNode {
         int leftCount = count(left);
         Memory.copy(entry(right, 0), entry(left, leftCount), (long) moved * entryBytes(left));
         setCount(left, leftCount + moved);
-        close(right, 0, moved);
+        removeEntries(right, 0, moved);
     }
 
     static long next(long leaf) {
