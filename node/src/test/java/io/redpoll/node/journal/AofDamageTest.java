@@ -127,7 +127,7 @@ class AofDamageTest {
 
     @Test
     @Rotates
-    void aFlippedBitAnywhereIsToldOrDoesNotMatter() throws IOException {
+    void everyFlippedBitIsReportedOrHarmless() throws IOException {
         var random = new SplittableRandom(1);
         long bytes = bytesInAll();
         int silent = 0;
@@ -147,7 +147,7 @@ class AofDamageTest {
     }
 
     @Test
-    void everyBitOfTheManifestCounts() throws IOException {
+    void everyFlippedBitOfTheManifestIsDetected() throws IOException {
         var manifest = disk.bytes(MANIFEST);
         for (int bit = 0; bit < manifest.length * 8; bit++) {
             var damaged = disk.copy();
@@ -166,7 +166,7 @@ class AofDamageTest {
     }
 
     @Test
-    void severalDamagesAtOnceAreTold() throws IOException {
+    void damageInSeveralPlacesIsReported() throws IOException {
         var random = new Random(2);
         for (int cut = 0; cut < CUTS; cut++) {
             var file = files.get(cut % files.size());
@@ -198,7 +198,7 @@ class AofDamageTest {
     /// Simulates an interrupted write to the last increment.
     @Test
     @Rotates
-    void everyCutOfTheLastRecordsLoadsWhatIsBeforeIt() throws IOException {
+    void truncatedFileLoadsTheRecordsBeforeTheCut() throws IOException {
         var last = LOG.resolve("appendonly.aof.3.incr.aof");
         var content = disk.bytes(last);
         var ends = new ArrayList<Long>();

@@ -60,7 +60,7 @@ class AofTest {
     }
 
     @Test
-    void theBytesAreAsTheDocumentShows() throws IOException {
+    void bytesMatchTheDocumentation() throws IOException {
         try (var node = written()) {
             assertEquals(4, node.journal.epochs().epoch());
             assertEquals(
@@ -125,7 +125,7 @@ class AofTest {
     }
 
     @Test
-    void whatWasWrittenIsLoadedAtTheSamePositions() throws IOException {
+    void writtenRecordsAreLoadedAtTheSamePositions() throws IOException {
         long end;
         EpochTable epochs;
         try (var node = written()) {
@@ -155,7 +155,7 @@ class AofTest {
 
     /// The file's new length reached the disk, but its last bytes did not.
     @Test
-    void zerosWithinATransactionTakeAllOfItOff() throws IOException {
+    void zerosWithinATransactionDiscardAllOfIt() throws IOException {
         try (var node = AofNode.on(disk)) {
             node.set(0, "a", "1");
             node.step();
@@ -180,7 +180,7 @@ class AofTest {
     }
 
     @Test
-    void positionsGoOnOverManyRestartsAndRewrites() throws IOException {
+    void positionsContinueOverManyRestartsAndRewrites() throws IOException {
         var random = new Random(42);
         var expected = new TreeMap<String, String>();
         long end = 0;
@@ -207,7 +207,7 @@ class AofTest {
     }
 
     @Test
-    void aRewriteLeavesTheBaseAndWhatCameAfterTheCut() throws IOException {
+    void rewriteKeepsOnlyTheBaseAndLaterRecords() throws IOException {
         try (var node = written()) {
             var rewrite = node.beginRewrite();
             node.set(5, "later", "6");
@@ -625,7 +625,7 @@ class AofTest {
     }
 
     @Test
-    void afterAFailedForceNothingIsDurableAndTheNodeIsTold() throws IOException {
+    void failedFsyncIsReportedAndNothingBecomesDurable() throws IOException {
         var node = new AofNode(disk, AofNode.CONFIG, true);
         disk.failSync();
         node.set(0, "a", "1");
@@ -639,7 +639,7 @@ class AofTest {
 
     /// The page cache would still have the record, although the disk never gets it.
     @Test
-    void aRestartDoesNotLoadRecordsWhoseForceHasFailed() throws IOException {
+    void restartDoesNotLoadRecordsWhoseFsyncFailed() throws IOException {
         var node = new AofNode(disk, AofNode.CONFIG, true);
         node.set(0, "a", "1");
         long durable = node.journal.end();
@@ -655,7 +655,7 @@ class AofTest {
     }
 
     @Test
-    void aFullDiskIsTold() throws IOException {
+    void fullDiskIsReported() throws IOException {
         var node = new AofNode(
                 disk, JournalConfigs.like(AofNode.CONFIG).fsync(Fsync.NO).build(), true);
         disk.room(100);
@@ -667,7 +667,7 @@ class AofTest {
     }
 
     @Test
-    void groupCommitTellsEveryPosition() throws IOException {
+    void groupCommitReportsEveryPosition() throws IOException {
         var told = new AtomicLong();
         try (var node = new AofNode(disk, AofNode.CONFIG, true)) {
             node.journal.file().onDurable(told::set);
@@ -689,7 +689,7 @@ class AofTest {
     }
 
     @Test
-    void anRdbBaseIsReadByTheSinkAndTellsItsPosition() throws IOException {
+    void rdbBaseIsReadByTheSinkAndProvidesItsPosition() throws IOException {
         disk.put(
                 LOG.resolve("appendonly.aof.manifest"),
                 "file x.base.rdb seq 1 type b\n".getBytes(StandardCharsets.UTF_8));

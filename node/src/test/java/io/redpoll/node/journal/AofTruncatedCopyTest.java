@@ -33,7 +33,7 @@ class AofTruncatedCopyTest {
     }
 
     @Test
-    void aCopyEndsAtEachBoundaryAndIsAsGoodAsItsSource() throws IOException {
+    void copyCanEndAtEachRecordAndMatchesItsSource() throws IOException {
         var ends = new ArrayList<Long>();
         var keys = new ArrayList<Integer>();
         try (var node = AofNode.on(disk)) {
@@ -81,7 +81,7 @@ class AofTruncatedCopyTest {
     }
 
     @Test
-    void damageBehindThePlaceDoesNotMatterAndBeforeItThePlaceIsNamed() throws IOException {
+    void damageAfterTheCutIsIgnoredAndBeforeItIsReported() throws IOException {
         long first;
         long second;
         try (var node = AofNode.on(disk)) {
@@ -116,7 +116,7 @@ class AofTruncatedCopyTest {
     }
 
     @Test
-    void aCopyEndsWithASecond() throws IOException {
+    void copyCanEndAtATimestamp() throws IOException {
         long last;
         long end;
         try (var node = new AofNode(disk, TIMED, false)) {
@@ -175,7 +175,7 @@ class AofTruncatedCopyTest {
 
     /// An interrupted copy leaves files without a manifest, which must not be continued.
     @Test
-    void aDirectoryWithAnythingInItIsLeftAlone() throws IOException {
+    void nonEmptyTargetDirectoryIsLeftAlone() throws IOException {
         long end;
         try (var node = AofNode.on(disk)) {
             end = node.set(0, "one", "1");
@@ -192,7 +192,7 @@ class AofTruncatedCopyTest {
     }
 
     @Test
-    void withoutTimesNoMomentIsFound() throws IOException {
+    void timeIsNotFoundWithoutTimestamps() throws IOException {
         try (var node = AofNode.on(disk)) {
             node.set(0, "one", "1");
             node.step();
@@ -202,7 +202,7 @@ class AofTruncatedCopyTest {
     }
 
     @Test
-    void whatWasEditedIsNeitherCopiedNorLoadedStrictly() throws IOException {
+    void editedFileIsNeitherCopiedNorLoadedStrictly() throws IOException {
         try (var node = AofNode.on(disk)) {
             node.set(0, "one", "1");
             node.set(0, "two", "2");

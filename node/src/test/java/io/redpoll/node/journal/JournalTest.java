@@ -61,7 +61,7 @@ class JournalTest {
     }
 
     @Test
-    void aReaderFindsWhatWasAppendedInOrderAcrossChunks() {
+    void readerSeesRecordsInOrderAcrossChunks() {
         try (var reader = opened(journal.reader(0))) {
             var expected = new ArrayList<String>();
             var random = new Random(Seed.get());
@@ -87,7 +87,7 @@ class JournalTest {
     }
 
     @Test
-    void aFrameKeepsWhatItWasGiven() {
+    void frameKeepsItsHeaderFields() {
         try (var reader = opened(journal.reader(0))) {
             append("hello");
             assertTrue(reader.poll(100));
@@ -195,7 +195,7 @@ class JournalTest {
     }
 
     @Test
-    void aResetGoesOnElsewhereAndLosesAllReaders() {
+    void resetContinuesAtANewPositionAndDropsAllReaders() {
         append("old");
         try (var reader = opened(journal.reader(0))) {
             journal.resetTo(1_000_000, EpochTable.EMPTY.with(3, 500, "a"));

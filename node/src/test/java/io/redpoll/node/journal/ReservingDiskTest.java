@@ -25,7 +25,7 @@ class ReservingDiskTest {
     private final JournalConfig config = JournalDirectives.of(NodeDirectives.defaults());
 
     @Test
-    void whatASmallFileLeavesOfTheReserveIsTakenBack() throws IOException {
+    void reserveIsRefilledAfterASmallFileIsWritten() throws IOException {
         try (var journal = new Journal(config);
                 var reserve = new DiskReserve(disk, journal.file())) {
             disk.createDirectories(FILE.getRoot());

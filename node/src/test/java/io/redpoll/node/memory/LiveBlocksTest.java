@@ -48,7 +48,7 @@ class LiveBlocksTest {
 
     /// Compares the result with a map of the owner of each byte, around the border of two regions.
     @Test
-    void everyRangeIsJudgedRight() {
+    void everyRangeIsClassifiedCorrectly() {
         var random = new SplittableRandom(Seed.get());
         var owners = new HashMap<Long, Integer>();
         long border = BASE + (2 << 20);

@@ -16,7 +16,7 @@ class SizeClassTest {
     }
 
     @Test
-    void eachClassIsTheOneOfItsOwnSize() {
+    void sizeOfEachClassMapsToThatClass() {
         for (int sizeClass = 0; sizeClass < SizeClass.ALL_CLASSES; sizeClass++) {
             assertEquals(sizeClass, SizeClass.of(SizeClass.bytes(sizeClass)));
         }

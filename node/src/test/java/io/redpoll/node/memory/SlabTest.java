@@ -60,7 +60,7 @@ class SlabTest {
     }
 
     @Test
-    void blocksOfWholeLinesLieOnLines() {
+    void blocksOfWholeCacheLinesAreAligned() {
         var cache = slab.cache();
         for (long bytes = 64; bytes <= 9216; bytes += 64) {
             if (SizeClass.round(bytes) == bytes) {
@@ -159,7 +159,7 @@ class SlabTest {
 
     /// Sizes change all the time, and the reserved addresses are only four times the memory in use.
     @Test
-    void addressesDoNotRunOutWhereSizesChange() throws Exception {
+    void addressesDoNotRunOutWhenSizesChange() throws Exception {
         long inUseMax = 64 << 20;
         var small = new Slab(4 * inUseMax);
         var random = new SplittableRandom(Seed.get());
@@ -249,7 +249,7 @@ class SlabTest {
     }
 
     @Test
-    void containsWhatItHandedOutAndNothingElse() {
+    void containsOnlyItsOwnAddresses() {
         var cache = slab.cache();
         long small = cache.allocate(8);
         long large = cache.allocate(10_000_000);

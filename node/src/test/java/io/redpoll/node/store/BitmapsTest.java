@@ -41,7 +41,7 @@ class BitmapsTest {
     }
 
     @Test
-    void bitThatIsAsItShouldBeIsNoChange() {
+    void settingABitToItsCurrentValueIsNoChange() {
         set("k", 7, 1);
         assertEquals(1, set("k", 7, 1));
         assertEquals(0, store.access.changes());
@@ -75,7 +75,7 @@ class BitmapsTest {
     }
 
     @Test
-    void combineOfNothingDeletes() {
+    void combiningEmptySourcesDeletesTheTarget() {
         store.set(TAG + "d", "abc");
         assertEquals(0, combine(BitOperation.AND, "d", "x", "y"));
         assertNull(store.get(TAG + "d"));

@@ -107,7 +107,7 @@ class DefragmenterTest {
     }
 
     @Test
-    void whatIsLeftOfStringsMovesTogether() {
+    void remainingStringsAreCompacted() {
         try (var store = new TestStore(slab)) {
             for (int i = 0; i < KEYS; i++) {
                 store.set(key(i), longValue(i), i % 7 == 0 ? store.nowMs + 1000 + i : Strings.NO_EXPIRY);
@@ -132,7 +132,7 @@ class DefragmenterTest {
     }
 
     @Test
-    void theEndOfALongListMovesTogether() {
+    void endOfALongListIsCompacted() {
         try (var store = new TestStore(slab)) {
             var elements = new ArrayList<String>();
             var wholeChunk = "x".repeat(4_200);

@@ -52,7 +52,7 @@ final class EventTest {
     }
 
     @Test
-    void setSaysWhetherTheKeyIsNewAndExpires() {
+    void setReportsNewKeyAndExpiry() {
         store.set("k", "1");
         hears("(new k)", "set k");
         store.set("k", "2", store.nowMs + 1);
@@ -66,7 +66,7 @@ final class EventTest {
     }
 
     @Test
-    void whatChangesAStringIsNamed() {
+    void stringChangesReportTheirEvents() {
         store.with("k", key -> store.access.strings().increment(key, 2));
         hears("(new k)", "incrby k");
         store.with("k", key -> store.access.strings().append(key, Slice.of("0")));
@@ -76,7 +76,7 @@ final class EventTest {
     }
 
     @Test
-    void timesToLiveAreNamed() {
+    void expiryChangesReportTheirEvents() {
         store.set("k", "1");
         heard.clear();
         store.test("k", key -> store.access.keys().expireAt(key, store.nowMs + 1));
@@ -88,7 +88,7 @@ final class EventTest {
     }
 
     @Test
-    void renameNamesBothKeys() {
+    void renameReportsBothKeys() {
         store.set("a", "1");
         store.set("b", "1");
         heard.clear();
@@ -99,7 +99,7 @@ final class EventTest {
     }
 
     @Test
-    void aReadThatFindsNothingIsAMissIfTheCommandReads() {
+    void onlyReadCommandsReportKeyMisses() {
         store.get("k");
         hears();
         store.access.reading(true);
@@ -109,7 +109,7 @@ final class EventTest {
     }
 
     @Test
-    void aReadRemovesWhatIsExpiredWhereItMay() {
+    void readRemovesExpiredKeyIfAllowed() {
         store.set("k", "1", store.nowMs + 1);
         heard.clear();
         store.nowMs++;

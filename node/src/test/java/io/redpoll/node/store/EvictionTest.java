@@ -122,7 +122,7 @@ class EvictionTest {
     }
 
     @Test
-    void withoutALimitNothingGoes() {
+    void nothingIsEvictedWithoutALimit() {
         fill();
         store.config.maxmemoryBytes(0).policy(EvictionPolicy.ALLKEYS_LRU);
         assertTrue(store.keyspace.evict(store.access));
@@ -147,7 +147,7 @@ class EvictionTest {
     }
 
     @Test
-    void noEvictionRefuses() {
+    void noEvictionPolicyRefusesWrites() {
         fill();
         assertTrue(store.keyspace.isOverLimit());
         assertFalse(store.keyspace.evict(store.access));
@@ -169,7 +169,7 @@ class EvictionTest {
     }
 
     @Test
-    void oneCommandMakesRoomForAWhileOnly() {
+    void evictionForOneCommandHasATimeLimit() {
         fill();
         store.config.policy(EvictionPolicy.ALLKEYS_LRU).tenacity(0);
         int commands = 0;
@@ -187,7 +187,7 @@ class EvictionTest {
     /// rounds are added up.
     @Test
     @Rotates
-    void leastRecentlyUsedGoFirst() {
+    void leastRecentlyUsedKeysAreEvictedFirst() {
         long gone = 0;
         long inUse = 0;
         for (int round = 0; round < 9; round++) {
@@ -205,7 +205,7 @@ class EvictionTest {
 
     @Test
     @Needs(TIME)
-    void lastKeyOfAllCanGoWhileASlotIsChosen() {
+    void lastKeyMayBeDeletedWhileASlotIsChosen() {
         var counts = new SlotCounts(/* isInHeap= */ true);
         var round = new AtomicInteger();
         var remover = Thread.ofPlatform().daemon().start(() -> {
@@ -232,7 +232,7 @@ class EvictionTest {
     }
 
     @Test
-    void soonestGoFirst() {
+    void keysThatExpireSoonestAreEvictedFirst() {
         fill();
         store.config.policy(EvictionPolicy.VOLATILE_TTL);
         assertTrue(store.keyspace.evictExactly(store.access));
@@ -259,7 +259,7 @@ class EvictionTest {
     }
 
     @Test
-    void theLimitHoldsWhileMemoryIsOnItsWayBack() throws InterruptedException {
+    void limitHoldsWhileMemoryIsFreedInTheBackground() throws InterruptedException {
         fill();
         var end = new CountDownLatch(1);
         store.keyspace.reclaimer().inBackground(1, _ -> {

@@ -167,7 +167,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void aFieldWhoseTimeIsOverIsHiddenFromReadsAndLeftThere() {
+    void readHidesExpiredFieldWithoutRemovingIt() {
         put("h", "a", "1");
         put("h", "b", "2");
         put("h", "c", "3");
@@ -211,7 +211,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void aHashWithNothingButDueFieldsReadsAsMissing() {
+    void hashWithOnlyExpiredFieldsReadsAsMissing() {
         put("h", "a", "1");
         put("h", "b", "2");
         expireAt("h", "a", store.nowMs + 1);
@@ -226,7 +226,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void aChangeFirstRemovesWhatIsDue() {
+    void writeFirstRemovesExpiredFields() {
         put("h", "a", "1");
         put("h", "b", "2");
         expireAt("h", "a", store.nowMs + 1);
@@ -247,7 +247,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void aValueThatIsSetEndsTheTimeAndOneThatIsChangedKeepsIt() {
+    void settingAFieldClearsItsExpiryAndUpdatingKeepsIt() {
         put("h", "a", "1");
         put("h", "b", "1");
         expireAt("h", "a", store.nowMs + 10);
@@ -268,7 +268,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void aReadKnowsAgainWhenTheFirstFieldExpires() {
+    void readRecomputesTheEarliestFieldExpiry() {
         put("h", "a", "1");
         put("h", "b", "2");
         expireAt("h", "a", store.nowMs + 10);
@@ -286,7 +286,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void theSweepRemovesAMillisecondsFieldsWhereverTheyAre() {
+    void sweepRemovesDueFieldsInAllSegments() {
         for (int i = 0; i < 5000; i++) {
             put("large", "field" + i, "" + i);
             expireAt("large", "field" + i, store.nowMs + 1 + i % 10);
@@ -311,7 +311,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void theSweepRemovesManyFieldsOfOneMoment() {
+    void sweepRemovesManyFieldsWithTheSameExpiryTime() {
         for (int i = 0; i < 20_000; i++) {
             put("h", "field" + i, "" + i);
             expireAt("h", "field" + i, store.nowMs + 1);
@@ -327,7 +327,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void fieldsExpireWhereverTheirHashGoes() {
+    void fieldsStillExpireAfterTheirHashMoves() {
         put("h", "a", "1");
         put("h", "b", "2");
         expireAt("h", "a", store.nowMs + 10);
@@ -362,7 +362,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void theKeysOwnTimeIsIndependent() {
+    void keyExpiryIsIndependentOfFieldExpiry() {
         put("h", "a", "1");
         put("h", "b", "2");
         expireAt("h", "a", store.nowMs + 10);
@@ -388,7 +388,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void flushedHashesExpireNoMore() {
+    void flushedHashesNoLongerExpire() {
         put("h", "a", "1");
         expireAt("h", "a", store.nowMs + 10);
         store.keyspace.flush(0, () -> {});
@@ -400,7 +400,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void theEncodingIsNamedAsRedisWouldHaveIt() {
+    void encodingNameMatchesRedis() {
         put("h", "a", "1");
         assertEquals("listpack", encoding("h"));
         expireAt("h", "a", store.nowMs + 10);
@@ -410,7 +410,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void memoryIsToldWithItsFields() {
+    void memoryUsageIncludesTheFields() {
         put("h", "a", "1");
         long packed = bytes("h");
         expireAt("h", "a", store.nowMs + 10);
@@ -427,7 +427,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void aSnapshotShowsTheTimesAtTheCut() {
+    void snapshotHasTheExpiryTimesOfItsStart() {
         put("h", "a", "1");
         put("h", "b", "2");
         expireAt("h", "a", store.nowMs + 10);
@@ -531,7 +531,7 @@ class FieldExpiryTest {
 
     /// The notification allows the command to move to another thread.
     @Test
-    void aCommandIsToldBeforeItRemovesManyFields() {
+    void listenerIsNotifiedBeforeManyFieldsAreRemoved() {
         for (int i = 0; i < 1500; i++) {
             put("h", "f" + i, "v");
             expireAt("h", "f" + i, store.nowMs + (i < 1000 ? 10 : 20));

@@ -100,7 +100,7 @@ class HashesTest {
     }
 
     @Test
-    void aHashWithoutFieldsIsNoKey() {
+    void hashWithoutFieldsIsDeleted() {
         assertTrue(put("h", "a", "1"));
         assertFalse(put("h", "a", "2"));
         assertFalse(remove("h", "b"));
@@ -109,7 +109,7 @@ class HashesTest {
     }
 
     @Test
-    void aStringIsNoHash() {
+    void hashAccessToAStringIsWrongType() {
         store.set("s", "v");
         assertThrows(WrongTypeException.class, () -> put("s", "a", "1"));
         assertThrows(WrongTypeException.class, () -> content("s"));
@@ -117,7 +117,7 @@ class HashesTest {
     }
 
     @Test
-    void manyFieldsAreSplitOverSegmentsAndGoAgain() {
+    void manyFieldsAreSplitOverSegmentsAndCanBeRemoved() {
         var model = new TreeMap<String, String>();
         for (int i = 0; i < 5000; i++) {
             put("h", "field" + i, "" + i);

@@ -45,7 +45,7 @@ class HyperLogLogsTest {
     }
 
     @Test
-    void newKeyIsAChangeAndEmpty() {
+    void creatingAnEmptySketchIsAChange() {
         assertTrue(add("k"));
         assertEquals(1, store.access.changes());
         assertEquals(0, count("k"));
@@ -54,7 +54,7 @@ class HyperLogLogsTest {
     }
 
     @Test
-    void elementThatIsKnownIsNoChange() {
+    void addingAKnownElementIsNoChange() {
         assertTrue(add("k", "a", "b", "c"));
         assertFalse(add("k", "a", "b", "c"));
         assertEquals(0, store.access.changes());
@@ -136,7 +136,7 @@ class HyperLogLogsTest {
     }
 
     @Test
-    void whatIsNoSketchIsRefused() {
+    void stringThatIsNotASketchIsRefused() {
         store.set("k", "not a sketch at all");
         var refused = assertThrows(InvalidHyperLogLogException.class, () -> add("k", "a"));
         assertEquals(InvalidHyperLogLogException.NONE, refused);
@@ -146,7 +146,7 @@ class HyperLogLogsTest {
     }
 
     @Test
-    void selfTestFindsNothing() {
+    void selfTestPasses() {
         assertNull(sketches.selfTest());
     }
 }

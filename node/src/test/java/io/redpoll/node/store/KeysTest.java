@@ -25,7 +25,7 @@ class KeysTest {
     }
 
     @Test
-    void deleteSaysWhetherThereWasAKey() {
+    void deleteReturnsWhetherTheKeyExisted() {
         assertFalse(store.delete("k"));
         store.set("k", "v");
         assertTrue(store.test("k", keys::exists));
@@ -36,14 +36,14 @@ class KeysTest {
     }
 
     @Test
-    void typeTellsStringFromNothing() {
+    void typeDistinguishesStringFromMissingKey() {
         store.set("k", "v");
         assertEquals(Type.STRING, (int) store.with("k", keys::type));
         assertEquals(Type.NONE, (int) store.with("l", keys::type));
     }
 
     @Test
-    void expiryComesAndGoes() {
+    void expiryCanBeSetAndRemoved() {
         assertEquals(-2, store.expiresAt("k"));
         assertFalse(store.test("k", key -> keys.expireAt(key, 2_000_000)));
         store.set("k", "v");
@@ -116,7 +116,7 @@ class KeysTest {
     }
 
     @Test
-    void readsAreNoUseForAPolicyThatCountsWrites() {
+    void readsDoNotTouchKeysIfThePolicyCountsOnlyWrites() {
         store.config.policy(EvictionPolicy.ALLKEYS_LRM);
         store.set("k", "v");
         store.nowMs += 5000;
@@ -131,7 +131,7 @@ class KeysTest {
     }
 
     @Test
-    void databasesAreApart() {
+    void databasesAreIndependent() {
         store.set("k", "0");
         store.database = 3;
         assertNull(store.get("k"));
@@ -143,7 +143,7 @@ class KeysTest {
     }
 
     @Test
-    void listenerHearsOfRemovalsFirst() {
+    void removalIsReportedBeforeTheChange() {
         var heard = new ArrayList<String>();
         store.access.listen(new KeyChangeListener() {
             @Override
@@ -199,7 +199,7 @@ class KeysTest {
     }
 
     @Test
-    void slotShowsItsKeys() {
+    void keysOfASlotAreListed() {
         Set<String> expected = new HashSet<>();
         for (int i = 0; i < 5000; i++) {
             store.set("{t}" + i, "v");

@@ -134,7 +134,7 @@ class KeyspacePropertyTest {
     }
 
     @RepeatedTest(20)
-    void scanShowsConstantKeysOnceWhileTablesChange(RepetitionInfo repetition) {
+    void scanReturnsUnchangedKeysOnceWhileTablesChange(RepetitionInfo repetition) {
         var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         int constant = count(repetition, random, 3000);
         try (var store = new TestStore()) {
@@ -167,7 +167,7 @@ class KeyspacePropertyTest {
     }
 
     @RepeatedTest(20)
-    void snapshotIsTheContentAtTheCut(RepetitionInfo repetition) throws Exception {
+    void snapshotHasTheContentOfItsStart(RepetitionInfo repetition) throws Exception {
         var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         int keyCount = count(repetition, random, 4000);
         var model = new Model();

@@ -58,7 +58,7 @@ class KeyspaceTest {
     }
 
     @Test
-    void keyThatExpiresEarlierWakesTheSleeper() {
+    void keyThatExpiresEarlierWakesTheExpiryThread() {
         var calls = new AtomicInteger();
         assertEquals(Long.MAX_VALUE, store.keyspace.nextExpiryMs(calls::incrementAndGet));
         store.set("forever", "1");
@@ -73,7 +73,7 @@ class KeyspaceTest {
     }
 
     @Test
-    void contentOfAnotherKeyspaceWakesTheSleeper() {
+    void contentOfAnotherKeyspaceWakesTheExpiryThread() {
         var calls = new AtomicInteger();
         store.keyspace.nextExpiryMs(calls::incrementAndGet);
         var other = new Keyspace(new KeyspaceConfig(), store.slab, () -> store.nowMs);
@@ -254,7 +254,7 @@ class KeyspaceTest {
 
     /// One thread prefetches without a lock, while another one grows, splits, flushes and fills the same tables.
     @Test
-    void touchPassIsHarmlessWhateverHappens() throws Exception {
+    void prefetchIsHarmlessWhileKeysChange() throws Exception {
         var slices = new ArrayList<Slice>();
         for (int i = 0; i < 4000; i++) {
             slices.add(Slice.of((i % 2 == 0 ? "{t}" : "k") + i));

@@ -127,7 +127,7 @@ class ListsTest {
     }
 
     @Test
-    void aListWithoutElementsIsNoKey() {
+    void listWithoutElementsIsDeleted() {
         push("l", true, "a");
         assertEquals("a", pop("l", false));
         assertFalse(exists("l"));
@@ -137,7 +137,7 @@ class ListsTest {
     }
 
     @Test
-    void aStringIsNoList() {
+    void listAccessToAStringIsWrongType() {
         store.set("s", "v");
         assertThrows(WrongTypeException.class, () -> push("s", true, "a"));
         assertThrows(WrongTypeException.class, () -> content("s"));
@@ -145,7 +145,7 @@ class ListsTest {
     }
 
     @Test
-    void manyElementsAreKeptInChunksAndGoAgain() {
+    void manyElementsAreKeptInChunksAndCanBeRemoved() {
         var model = new ArrayList<String>();
         for (int i = 0; i < 20_000; i++) {
             push("l", i % 2 == 0, "element" + i);
@@ -175,7 +175,7 @@ class ListsTest {
     }
 
     @Test
-    void aHugeElementLiesAlone() {
+    void hugeElementHasItsOwnChunk() {
         var huge = "x".repeat(100_000);
         push("l", false, "a", "b");
         assertTrue(insert("l", true, "a", huge));

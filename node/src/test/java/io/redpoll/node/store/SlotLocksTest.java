@@ -30,7 +30,7 @@ class SlotLocksTest {
     }
 
     @Test
-    void nobodyElseIsInside() throws Exception {
+    void lockIsMutuallyExclusive() throws Exception {
         var locks = new SlotLocks(4);
         var sums = new long[4];
         var threads = new ArrayList<Thread>();

@@ -187,7 +187,7 @@ class SortedSetsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 128})
-    void namesAreCountedWhereScoresAreEqual(int packedEntries) {
+    void namesAreCountedIfScoresAreEqual(int packedEntries) {
         limits(packedEntries, 64);
         for (int i = 0; i < 100; i++) {
             put("k", String.format("%02d", i), 7);
@@ -204,7 +204,7 @@ class SortedSetsTest {
     }
 
     @Test
-    void bothZerosAreOne() {
+    void positiveAndNegativeZeroAreEqualScores() {
         for (int packedEntries : new int[] {0, 128}) {
             limits(packedEntries, 64);
             put("z" + packedEntries, "b", -0.0);
@@ -240,7 +240,7 @@ class SortedSetsTest {
     }
 
     @Test
-    void aResultThatIsNotStoredLeavesNothing() {
+    void resultThatIsNotStoredLeaksNothing() {
         try (var result = sets.result()) {
             for (int i = 0; i < 1000; i++) {
                 result.put(Slice.of("m" + i), i);

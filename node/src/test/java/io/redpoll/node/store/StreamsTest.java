@@ -216,7 +216,7 @@ class StreamsTest {
     }
 
     @Test
-    void aStreamWithoutEntriesIsAKey() {
+    void streamWithoutEntriesKeepsItsKey() {
         append("s", new StreamId(5, 1), "a", "1");
         assertTrue(delete("s", new StreamId(5, 1)));
         assertFalse(delete("s", new StreamId(5, 1)));
@@ -226,14 +226,14 @@ class StreamsTest {
     }
 
     @Test
-    void aStringIsNoStream() {
+    void streamAccessToAStringIsWrongType() {
         store.set("s", "v");
         assertThrows(WrongTypeException.class, () -> append("s", new StreamId(1, 1), "a", "1"));
         store.delete("s");
     }
 
     @Test
-    void idsAndFieldsOfAnySizeStay() {
+    void idsAndFieldsOfAnySizeAreStored() {
         var ids = List.of(
                 new StreamId(0, 1), new StreamId(1, -1), new StreamId(1L << 40, 0), new StreamId(-2, 7), StreamId.MAX);
         var long1 = "x".repeat(100_000);
@@ -269,7 +269,7 @@ class StreamsTest {
     }
 
     @Test
-    void onlyWhatEveryGroupHasAcknowledgedIsCutOff() {
+    void onlyEntriesThatAllGroupsAcknowledgedAreTrimmed() {
         for (int i = 1; i <= 4; i++) {
             append("s", new StreamId(i, 0), "a", "1");
         }

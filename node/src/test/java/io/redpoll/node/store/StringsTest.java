@@ -25,7 +25,7 @@ class StringsTest {
     }
 
     @Test
-    void valuesOfAllLengthsComeBack() {
+    void valuesOfAllLengthsAreReadBack() {
         for (int length = 0; length < 2000; length++) {
             var value = "x".repeat(length);
             store.set("k", value);
@@ -35,7 +35,7 @@ class StringsTest {
     }
 
     @Test
-    void hugeKeysAndValuesComeBack() {
+    void hugeKeysAndValuesAreReadBack() {
         var key = "k".repeat(70_000);
         var value = "v".repeat(3_000_000);
         store.set(key, value, 2_000_000);
@@ -78,7 +78,7 @@ class StringsTest {
     }
 
     @Test
-    void nothingIsExpiredBeforeAll() {
+    void noKeyIsExpiredDuringReplay() {
         store.set("k", "1", store.nowMs + 10);
         store.nowMs = Access.BEFORE_ALL;
         store.set("l", "1", 5);
@@ -102,7 +102,7 @@ class StringsTest {
     }
 
     @Test
-    void incrementCountsFromNothingAndKeepsTheExpiry() {
+    void incrementStartsAtZeroAndKeepsTheExpiry() {
         assertEquals(5, (long) store.with("n", key -> strings.increment(key, 5)));
         assertEquals(-995, (long) store.with("n", key -> strings.increment(key, -1000)));
         assertEquals("-995", store.get("n"));
@@ -112,7 +112,7 @@ class StringsTest {
     }
 
     @Test
-    void incrementRefusesWhatIsNoNumberOrTooLarge() {
+    void incrementRefusesNonNumbersAndOverflow() {
         store.set("n", "1.5");
         assertThrows(NotAnIntegerException.class, () -> store.with("n", key -> strings.increment(key, 1)));
         store.set("n", "" + Long.MAX_VALUE);
@@ -134,7 +134,7 @@ class StringsTest {
     }
 
     @Test
-    void nothingBecomesLongerThanTheLongestValue() {
+    void valueCannotExceedTheMaximumLength() {
         store.set("k", "v");
         store.access.begin(0, 1_000_000);
         strings.append(Slice.of("k"), Slice.of("x".repeat(300)));

@@ -53,7 +53,7 @@ class ListpackTest {
 
     /// The bytes of redis-server 7.0.15 for `RPUSH k a 1 -1 300 70000 x…` (DUMP, rdbcompression no).
     @Test
-    void theBytesAreRedis() {
+    void bytesMatchRedis() {
         for (var value : List.of("a", "1", "-1", "300", "70000", "3000000000", "9000000000000000000", "01")) {
             add(value);
         }

@@ -251,7 +251,7 @@ class CountedTreeTest {
     /// After most entries are removed, the tree frees most of its memory.
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
-    void memoryGoesBackWithTheEntries(int round) throws Exception {
+    void removingEntriesFreesTheirMemory(int round) throws Exception {
         var random = new SplittableRandom(Seed.of(round));
         Leaks.none(SLAB, () -> {
             var cache = SLAB.cache();
