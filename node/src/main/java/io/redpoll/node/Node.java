@@ -461,7 +461,7 @@ public final class Node implements AutoCloseable {
             cluster.control().onMap(member::mapChanged);
             cluster.control().onMap(map -> keyWaits.redirectAll());
             cluster.control()
-                    .onMap(map -> channels.endElsewhere(
+                    .onMap(map -> channels.endSubscriptionsOfLostSlots(
                             slot -> map.isOwnShard(slot) || map.stateOf(slot).isImporting()));
             cluster.control().onMap(map -> cluster.bus().mapChanged());
         }
@@ -471,7 +471,7 @@ public final class Node implements AutoCloseable {
             accounts.joinCluster(userChanges, control.kept().getUsers(), stateDirectory.path(), commands);
             blockingTasks.add(() -> userChanges.publishEdits(commands));
             control.checkUsers(next -> userChanges.canLoad(next, commands));
-            control.onMap(map -> userChanges.take(map.map().getUsers(), commands));
+            control.onMap(map -> userChanges.applyClusterUsers(map.map().getUsers(), commands));
         }
 
         server = new RespServer(

@@ -38,7 +38,7 @@ public final class BusService extends BusGrpc.BusImplBase {
         ifCopyFits(publication, () -> {
             var channel = publication.getChannel().toByteArray();
             var payload = publication.getPayload().toByteArray();
-            channels.publishOfMaster(channel, payload, publication.getSharded());
+            channels.publishFromMaster(channel, payload, publication.getSharded());
             replicas.accept(Publications.wrap(channel, payload, publication.getSharded()));
         });
     }

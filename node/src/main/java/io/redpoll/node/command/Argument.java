@@ -21,7 +21,7 @@ record Argument(
     }
 
     static Argument word(String token) {
-        return plain(Ascii.toLowerCase(token), ArgumentType.PURE_TOKEN).after(token);
+        return plain(Ascii.toLowerCase(token), ArgumentType.PURE_TOKEN).withKeyword(token);
     }
 
     static Argument group(ArgumentType type, List<Argument> parts) {
@@ -31,7 +31,7 @@ record Argument(
     }
 
     /// A copy of this argument with `token` as the keyword before it; null for no keyword.
-    Argument after(@Nullable String token) {
+    Argument withKeyword(@Nullable String token) {
         return new Argument(name, type, token, isOptional, isMultiple, repeatsToken, parts);
     }
 
@@ -47,17 +47,17 @@ record Argument(
     }
 
     /// The minimum number of words that this argument takes in a call; 0 if it is optional.
-    int least() {
-        return isOptional ? 0 : once();
+    int wordsMin() {
+        return isOptional ? 0 : wordsPerOccurrence();
     }
 
     /// The minimum number of words in one occurrence of this argument.
-    int once() {
+    int wordsPerOccurrence() {
         return switch (type) {
             case PURE_TOKEN -> 1;
             case ONEOF ->
-                word() + parts.stream().mapToInt(Argument::least).min().orElse(0);
-            case BLOCK -> word() + parts.stream().mapToInt(Argument::least).sum();
+                word() + parts.stream().mapToInt(Argument::wordsMin).min().orElse(0);
+            case BLOCK -> word() + parts.stream().mapToInt(Argument::wordsMin).sum();
             default -> word() + 1;
         };
     }
@@ -73,7 +73,11 @@ record Argument(
         }
         return parts.stream().allMatch(Argument::isFixed)
                 && (type != ArgumentType.ONEOF
-                        || parts.stream().mapToInt(Argument::least).distinct().count() <= 1);
+                        || parts.stream()
+                                        .mapToInt(Argument::wordsMin)
+                                        .distinct()
+                                        .count()
+                                <= 1);
     }
 
     boolean holdsKey() {

@@ -69,11 +69,11 @@ public final class Call implements Arguments, CommandMemory.Owner {
     private Slice[] arguments = new Slice[16];
     private int count;
 
-    /// The request that contains the arguments; null if they are [given][#given].
+    /// The request that contains the arguments; null if they are [given][#givenArguments].
     private @Nullable Requests requests;
 
     private int request;
-    private Slice[] given = {};
+    private Slice[] givenArguments = {};
     private Session session;
     private Command command;
     private int recorded;
@@ -133,7 +133,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     }
 
     /// Reuses this call for arguments that do not come from a client's request.
-    public void begin(Session newSession, Command newCommand, Slice[] given, int givenCount) {
+    public void begin(Session newSession, Command newCommand, Slice[] givenArguments, int givenCount) {
         session = newSession;
         command = newCommand;
         count = givenCount;
@@ -141,10 +141,10 @@ public final class Call implements Arguments, CommandMemory.Owner {
             grow();
         }
         this.requests = null;
-        this.given = given;
+        this.givenArguments = givenArguments;
         int slices = Math.min(count, arguments.length);
         for (int i = 0; i < slices; i++) {
-            arguments[i].point(given[i]);
+            arguments[i].point(givenArguments[i]);
         }
         clearRecord();
         recordsNothing = false;
@@ -185,7 +185,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     @Override
     public Slice at(int index) {
-        return index < arguments.length ? arguments[index] : further(index);
+        return index < arguments.length ? arguments[index] : uncachedArgument(index);
     }
 
     /// Parses the number of a hash slot.
@@ -196,10 +196,10 @@ public final class Call implements Arguments, CommandMemory.Owner {
         return (int) text.toLong();
     }
 
-    private Slice further(int index) {
+    private Slice uncachedArgument(int index) {
         var from = requests;
         return from == null
-                ? given[index]
+                ? givenArguments[index]
                 : new Slice().point(from.address(request, index), from.length(request, index));
     }
 
@@ -296,12 +296,12 @@ public final class Call implements Arguments, CommandMemory.Owner {
     public RespWriter reply() {
         var reply = session.reply();
         if (reply.size() > replyMax) {
-            leaveWithLargeReply();
+            offloadLargeReply();
         }
         return reply;
     }
 
-    private void leaveWithLargeReply() {
+    private void offloadLargeReply() {
         replyMax = Long.MAX_VALUE;
         if (command.isRead && command.mayMoveToWorker()) {
             expect(Long.MAX_VALUE);
@@ -311,11 +311,11 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// The whole keyspace, for code shared with callers that are not commands.
     @Override
     public Access data() {
-        var here = access;
-        if (here == null) {
+        var available = access;
+        if (available == null) {
             throw new IllegalStateException(command.name + " needs data, and this server has none");
         }
-        return here;
+        return available;
     }
 
     public Strings strings() {

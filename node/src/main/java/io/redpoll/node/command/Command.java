@@ -64,7 +64,7 @@ public final class Command implements QueuedCommand {
 
     public final Handler handler;
 
-    private final Declaration declared;
+    private final Declaration declaration;
     private final KeyLayout layout;
     private final KeyFinder keys;
 
@@ -76,22 +76,22 @@ public final class Command implements QueuedCommand {
     private boolean isRenamed;
     private boolean isAboutData;
 
-    Command(Declaration declared, Handler handler) {
-        this.declared = declared;
+    Command(Declaration declaration, Handler handler) {
+        this.declaration = declaration;
         this.handler = handler;
-        this.name = declared.syntax.name();
-        this.arity = declared.arity();
-        this.layout = declared.layout();
+        this.name = declaration.syntax.name();
+        this.arity = declaration.arity();
+        this.layout = declaration.layout();
         this.firstKey = layout.first();
         this.lastKey = layout.last();
         this.keyStep = layout.step();
         this.hasMovableKeys = layout.isMovable();
-        this.isRead = declared.isRead;
-        this.isWrite = declared.isWrite;
-        this.mayAddData = isWrite && declared.accesses().stream().anyMatch(KeyAccess::addsData);
+        this.isRead = declaration.isRead;
+        this.isWrite = declaration.isWrite;
+        this.mayAddData = isWrite && declaration.accesses().stream().anyMatch(KeyAccess::addsData);
         this.mayAllocate = isWrite && !layout.specs().isEmpty() && !accesses().contains(KeyAccess.REMOVES);
-        this.looksElsewhere = declared.looksElsewhere;
-        this.keys = new KeyFinder(layout.specs(), declared.accesses());
+        this.looksElsewhere = declaration.looksElsewhere;
+        this.keys = new KeyFinder(layout.specs(), declaration.accesses());
     }
 
     /// Begins the declaration of a command that reads keys and changes nothing.
@@ -125,12 +125,12 @@ public final class Command implements QueuedCommand {
     }
 
     public boolean has(Flag flag) {
-        return declared.flags.contains(flag);
+        return declaration.flags.contains(flag);
     }
 
     /// Whether the call may change keys or write to the journal. Such calls wait while writes are paused.
     public boolean mayWrite(Call call) {
-        return isWrite || (has(Flag.MAY_REPLICATE) && declared.replicates.test(call));
+        return isWrite || (has(Flag.MAY_REPLICATE) && declaration.replicates.test(call));
     }
 
     /// Whether a journal record or a snapshot may contain this command.
@@ -145,7 +145,7 @@ public final class Command implements QueuedCommand {
 
     /// Whether a call uses its keys. False if the keys only decide which node gets the call, as in SPUBLISH.
     public boolean usesKeys() {
-        return declared.accesses().stream().anyMatch(access -> access != KeyAccess.NAMES);
+        return declaration.accesses().stream().anyMatch(access -> access != KeyAccess.NAMES);
     }
 
     /// Whether each call has exactly one key, at [#firstKey].
@@ -156,7 +156,7 @@ public final class Command implements QueuedCommand {
     /// Whether a worker thread can run the whole command. Commands that concern the connection stay on its event loop,
     /// and scripts decide for themselves when to move to a worker thread.
     public boolean mayMoveToWorker() {
-        return (isRead || isWrite) && group != Group.SCRIPTING && !declared.staysOnLoop;
+        return (isRead || isWrite) && group != Group.SCRIPTING && !declaration.staysOnLoop;
     }
 
     @Override
@@ -195,14 +195,14 @@ public final class Command implements QueuedCommand {
     ///     throws its error
     /// @throws OffloadException if the call must run on another thread
     public Handler prepare(Call call) {
-        var preparation = declared.preparation;
+        var preparation = declaration.preparation;
         if (preparation == null) {
             return handler;
         }
         try {
             return preparation.apply(call);
-        } catch (OffloadException beginsAgain) {
-            throw beginsAgain;
+        } catch (OffloadException offload) {
+            throw offload;
         } catch (RuntimeException error) {
             return refused -> {
                 throw error;
@@ -215,7 +215,7 @@ public final class Command implements QueuedCommand {
     /// @return false, and no positions, if the call has fewer keys than it says; its handler replies with the error
     public boolean findKeys(Arguments call, KeyPositions into) {
         into.clear();
-        var finder = declared.finder;
+        var finder = declaration.finder;
         return finder != null ? finder.find(call, into) : keys.find(call, into);
     }
 
@@ -238,9 +238,9 @@ public final class Command implements QueuedCommand {
         return isRenamed;
     }
 
-    void renamed() {
+    void markRenamed() {
         isRenamed = true;
-        children.forEach(Command::renamed);
+        children.forEach(Command::markRenamed);
     }
 
     /// The command's name in the journal: its declared name, or for a subcommand the name of its container.
@@ -270,13 +270,13 @@ public final class Command implements QueuedCommand {
     }
 
     public Set<Flag> flags() {
-        return Collections.unmodifiableSet(declared.flags);
+        return Collections.unmodifiableSet(declaration.flags);
     }
 
     /// The ACL categories, by Redis's rules (setImplicitACLCategories in server.c) and the declaration.
     public Set<Category> categories() {
-        var found = EnumSet.copyOf(declared.categories);
-        if (group.category != null && !declared.onlyHolds) {
+        var found = EnumSet.copyOf(declaration.categories);
+        if (group.category != null && !declaration.onlyHolds) {
             found.add(group.category);
         }
         if (isWrite) {
@@ -300,27 +300,27 @@ public final class Command implements QueuedCommand {
     }
 
     public Syntax syntax() {
-        return declared.syntax;
+        return declaration.syntax;
     }
 
     /// One sentence on what it does.
     public String summary() {
-        return declared.summary;
+        return declaration.summary;
     }
 
     /// The version of Redis that introduced the command.
     public String since() {
-        return declared.since;
+        return declaration.since;
     }
 
     /// The time complexity, in words or in big O notation.
     public String complexity() {
-        return declared.complexity;
+        return declaration.complexity;
     }
 
     /// Its tips for clients, as COMMAND INFO shows them.
     public List<String> tips() {
-        return declared.tips;
+        return declaration.tips;
     }
 
     List<KeySpec> keySpecs() {
@@ -328,17 +328,17 @@ public final class Command implements QueuedCommand {
     }
 
     List<KeyAccess> accesses() {
-        return declared.accesses();
+        return declaration.accesses();
     }
 
-    void enter(int id, Group group) {
+    void register(int id, Group group) {
         this.id = id;
         this.group = group;
         boolean isScripting = group == Group.SCRIPTING && !has(Flag.ALLOW_BUSY); // not SCRIPT KILL, for instance
         this.isAboutData = isRead || isWrite || isScripting || group == Group.TRANSACTIONS;
     }
 
-    void hold(List<Command> children) {
+    void setSubcommands(List<Command> children) {
         this.children = List.copyOf(children);
         this.subcommands = new NameTable<>(children, Command::lastName);
         children.forEach(child -> child.container = this);

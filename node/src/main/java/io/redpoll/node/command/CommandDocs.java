@@ -32,7 +32,7 @@ public final class CommandDocs {
         }
         if (!arguments.isEmpty()) {
             reply.bulk("arguments");
-            new CommandDocs(reply, command.keySpecs().size()).all(arguments);
+            new CommandDocs(reply, command.keySpecs().size()).writeArguments(arguments);
         }
     }
 
@@ -41,12 +41,12 @@ public final class CommandDocs {
         reply.bulk(value);
     }
 
-    private void all(List<Argument> arguments) {
+    private void writeArguments(List<Argument> arguments) {
         reply.array(arguments.size());
-        arguments.forEach(this::one);
+        arguments.forEach(this::writeArgument);
     }
 
-    private void one(Argument argument) {
+    private void writeArgument(Argument argument) {
         boolean isKnownKey = argument.type() == ArgumentType.KEY && keys < keySpecs;
         var token = argument.token();
         var flags = flags(argument);
@@ -71,7 +71,7 @@ public final class CommandDocs {
         }
         if (!argument.parts().isEmpty()) {
             reply.bulk("arguments");
-            all(argument.parts());
+            writeArguments(argument.parts());
         }
     }
 

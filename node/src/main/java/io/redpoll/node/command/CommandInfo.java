@@ -75,53 +75,53 @@ public final class CommandInfo {
         words(access.words(), reply);
         switch (spec) {
             case Range range -> {
-                begin("index", "index", range.first(), reply);
-                find("range", reply, "lastkey", range.last(), "keystep", range.step(), "limit", 0);
+                writeBeginSearch("index", "index", range.first(), reply);
+                writeFindKeys("range", reply, "lastkey", range.last(), "keystep", range.step(), "limit", 0);
             }
             case Counted counted -> {
-                begin("index", "index", counted.count(), reply);
-                find("keynum", reply, "keynumidx", 0, "firstkey", 1, "keystep", counted.step());
+                writeBeginSearch("index", "index", counted.count(), reply);
+                writeFindKeys("keynum", reply, "keynumidx", 0, "firstkey", 1, "keystep", counted.step());
             }
             case Behind behind -> {
-                part("begin_search", "keyword", 2, reply);
+                writePartHeader("begin_search", "keyword", 2, reply);
                 reply.bulk("keyword");
                 reply.bulk(behind.word());
                 reply.bulk("startfrom");
                 reply.integer(behind.from());
-                find("range", reply, "lastkey", 0, "keystep", 1, "limit", 0);
+                writeFindKeys("range", reply, "lastkey", 0, "keystep", 1, "limit", 0);
             }
             case HalfAfter half -> {
-                part("begin_search", "keyword", 2, reply);
+                writePartHeader("begin_search", "keyword", 2, reply);
                 reply.bulk("keyword");
                 reply.bulk(half.word());
                 reply.bulk("startfrom");
                 reply.integer(half.from());
-                find("range", reply, "lastkey", -1, "keystep", 1, "limit", 2);
+                writeFindKeys("range", reply, "lastkey", -1, "keystep", 1, "limit", 2);
             }
             case Rest rest -> {
-                part("begin_search", "keyword", 2, reply);
+                writePartHeader("begin_search", "keyword", 2, reply);
                 reply.bulk("keyword");
                 reply.bulk(rest.word());
                 reply.bulk("startfrom");
                 reply.integer(-2);
-                find("range", reply, "lastkey", -1, "keystep", 1, "limit", 0);
+                writeFindKeys("range", reply, "lastkey", -1, "keystep", 1, "limit", 0);
             }
             case Unknown unknown -> {
-                part("begin_search", "unknown", 0, reply);
-                part("find_keys", "unknown", 0, reply);
+                writePartHeader("begin_search", "unknown", 0, reply);
+                writePartHeader("find_keys", "unknown", 0, reply);
             }
         }
     }
 
-    private static void begin(String type, String name, int value, RespWriter reply) {
-        part("begin_search", type, 1, reply);
+    private static void writeBeginSearch(String type, String name, int value, RespWriter reply) {
+        writePartHeader("begin_search", type, 1, reply);
         reply.bulk(name);
         reply.integer(value);
     }
 
-    private static void find(
+    private static void writeFindKeys(
             String type, RespWriter reply, String one, int first, String two, int second, String three, int third) {
-        part("find_keys", type, 3, reply);
+        writePartHeader("find_keys", type, 3, reply);
         reply.bulk(one);
         reply.integer(first);
         reply.bulk(two);
@@ -130,7 +130,7 @@ public final class CommandInfo {
         reply.integer(third);
     }
 
-    private static void part(String name, String type, int fields, RespWriter reply) {
+    private static void writePartHeader(String name, String type, int fields, RespWriter reply) {
         reply.bulk(name);
         reply.map(2);
         reply.bulk("type");

@@ -52,12 +52,12 @@ public final class CommandTable {
                         .toList(),
                 Command::lastName);
         var offered = commands.stream().filter(known::containsValue).toList();
-        commands.stream().filter(command -> !offered.contains(command)).forEach(this::forget);
+        commands.stream().filter(command -> !offered.contains(command)).forEach(this::removeFromIndex);
         commands = offered;
         known.forEach((name, command) -> {
             if (!name.equals(command.name)) {
                 renamed.put(name, command);
-                command.renamed();
+                command.markRenamed();
             }
         });
     }
@@ -69,16 +69,16 @@ public final class CommandTable {
         var found = new ArrayList<Command>();
         for (var family : families) {
             for (var command : declaredBy(family)) {
-                command.enter(-1, family.group());
+                command.register(-1, family.group());
                 found.add(command);
             }
         }
         found.sort(Comparator.comparing(command -> command.name));
         for (int id = 0; id < found.size(); id++) {
-            found.get(id).enter(id, found.get(id).group());
+            found.get(id).register(id, found.get(id).group());
         }
         var table = new CommandTable(found);
-        table.nest();
+        table.attachSubcommands();
         return table;
     }
 
@@ -103,7 +103,7 @@ public final class CommandTable {
         return List.copyOf(found);
     }
 
-    private void nest() {
+    private void attachSubcommands() {
         var childrenByContainer = new HashMap<String, List<Command>>();
         for (var command : all) {
             int bar = command.name.indexOf('|');
@@ -118,13 +118,13 @@ public final class CommandTable {
             if (container == null) {
                 throw new IllegalArgumentException(children.getFirst().name + " has no container: declare " + name);
             }
-            container.hold(List.copyOf(children));
+            container.setSubcommands(List.copyOf(children));
         });
     }
 
-    private void forget(Command command) {
+    private void removeFromIndex(Command command) {
         byFullName.remove(command.name);
-        command.subcommands().forEach(this::forget);
+        command.subcommands().forEach(this::removeFromIndex);
     }
 
     /// The command that clients call by this name, ignoring case, or null. For a command with subcommands, this is the

@@ -100,7 +100,7 @@ public final class Declaration {
     /// Declares for COMMAND INFO that a key follows each of these keywords. `from` is the index of the first
     /// argument that may be such a keyword. Needs [#keys] as well, because the value of another option may look
     /// like a keyword.
-    public Declaration keysBehind(int from, String... words) {
+    public Declaration keysAfterKeywords(int from, String... words) {
         var specs = new ArrayList<>(layout().specs());
         specs.removeIf(spec -> spec instanceof KeySpec.Unknown);
         for (var word : words) {
@@ -132,13 +132,13 @@ public final class Declaration {
 
     /// Sets the test for whether a particular call of a command with [Flag#MAY_REPLICATE] may replicate. By default,
     /// every call may.
-    public Declaration replicatesWhere(Predicate<Call> does) {
+    public Declaration replicatesIf(Predicate<Call> does) {
         replicates = does;
         return this;
     }
 
     /// Tells clients that the keys are the first half of the arguments after a word, as in XREAD. Needs [#keys] as
-    /// well, like [#keysBehind].
+    /// well, like [#keysAfterKeywords].
     ///
     /// @param from index of the first argument that may be the word
     public Declaration keysAfter(String word, int from) {
@@ -146,7 +146,7 @@ public final class Declaration {
         return this;
     }
 
-    /// Tells clients that all arguments after a word are keys. Needs [#keys] as well, like [#keysBehind].
+    /// Tells clients that all arguments after a word are keys. Needs [#keys] as well, like [#keysAfterKeywords].
     public Declaration keysAtEnd(String word) {
         var specs = new ArrayList<>(layout().specs());
         specs.removeIf(spec -> spec instanceof KeySpec.Unknown);

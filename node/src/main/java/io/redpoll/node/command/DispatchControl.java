@@ -2,6 +2,7 @@ package io.redpoll.node.command;
 
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.session.Session;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.Consumer;
 
 /// What some commands need from their dispatcher: transactions, scripts, blocking, changes of whole databases.
@@ -14,7 +15,7 @@ public interface DispatchControl {
     void discard(Session session);
 
     /// Watches a key of the call's database for the session. The key's slot is locked.
-    void watch(Session session, io.redpoll.platform.bytes.Slice key);
+    void watch(Session session, Slice key);
 
     /// Unwatches all keys of the session.
     void unwatch(Session session);

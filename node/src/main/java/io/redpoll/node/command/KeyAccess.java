@@ -40,7 +40,7 @@ public enum KeyAccess {
     }
 
     /// Whether the command returns or uses stored data, which needs the permission to read the key.
-    public boolean tellsData() {
+    public boolean readsData() {
         return words.contains("access");
     }
 

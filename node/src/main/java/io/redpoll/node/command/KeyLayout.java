@@ -22,7 +22,7 @@ record KeyLayout(List<KeySpec> specs, int first, int last, int step, boolean isM
                 specs.add(isFixed ? spec(arguments, i, position) : new Unknown());
             }
             isFixed &= argument.isFixed();
-            position += argument.least();
+            position += argument.wordsMin();
         }
         return of(specs);
     }
@@ -39,7 +39,7 @@ record KeyLayout(List<KeySpec> specs, int first, int last, int step, boolean isM
             if (isCounted(arguments, index)) {
                 return new Counted(position - 1);
             }
-            return repeated(arguments, index, position, 1);
+            return specOfRepeatedKeys(arguments, index, position, 1);
         }
         if (argument.type() == ArgumentType.KEY && argument.isFixed()) {
             return new Range(position + (argument.token() == null ? 0 : 1), 0, 1);
@@ -50,8 +50,8 @@ record KeyLayout(List<KeySpec> specs, int first, int last, int step, boolean isM
                     && parts.stream().allMatch(Argument::isFixed)
                     && parts.stream().filter(Argument::holdsKey).count() == 1) {
                 return isCounted(arguments, index)
-                        ? new Counted(position - 1, argument.once())
-                        : repeated(arguments, index, position, argument.once());
+                        ? new Counted(position - 1, argument.wordsPerOccurrence())
+                        : specOfRepeatedKeys(arguments, index, position, argument.wordsPerOccurrence());
             }
         }
         return new Unknown();
@@ -61,12 +61,13 @@ record KeyLayout(List<KeySpec> specs, int first, int last, int step, boolean isM
         return index > 0 && arguments.get(index - 1).name().equals("numkeys");
     }
 
-    private static KeySpec repeated(List<Argument> arguments, int index, int position, int step) {
+    private static KeySpec specOfRepeatedKeys(List<Argument> arguments, int index, int position, int step) {
         var rest = arguments.subList(index + 1, arguments.size());
         if (!rest.stream().allMatch(Argument::isFixed)) {
             return new Unknown();
         }
-        return new Range(position, -1 - rest.stream().mapToInt(Argument::least).sum(), step);
+        return new Range(
+                position, -1 - rest.stream().mapToInt(Argument::wordsMin).sum(), step);
     }
 
     /// Computes the first key, last key and step. As in Redis, several ranges are merged only if they are adjacent.

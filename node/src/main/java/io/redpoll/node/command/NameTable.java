@@ -42,7 +42,7 @@ final class NameTable<T> {
         long first = first(name.address(), length);
         long middle = middle(name.address(), length);
         long last = last(name.address(), length);
-        int at = home(first, last, length);
+        int at = homeIndex(first, last, length);
         while (values[at] != null) {
             if (matches(at, first, middle, last, length)) {
                 throw new IllegalArgumentException(value + " is declared twice");
@@ -65,7 +65,7 @@ final class NameTable<T> {
         long first = first(name.address(), length);
         long middle = middle(name.address(), length);
         long last = last(name.address(), length);
-        int at = home(first, last, length);
+        int at = homeIndex(first, last, length);
         while (values[at] != null) {
             if (matches(at, first, middle, last, length)) {
                 return values[at];
@@ -83,7 +83,7 @@ final class NameTable<T> {
                 && words[word + 3] == length;
     }
 
-    private int home(long first, long last, int length) {
+    private int homeIndex(long first, long last, int length) {
         long mixed = (first ^ Long.rotateLeft(last, 29) ^ length) * 0x9e37_79b9_7f4a_7c15L;
         return (int) (mixed >>> 40) & mask;
     }

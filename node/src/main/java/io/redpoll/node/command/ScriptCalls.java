@@ -7,13 +7,13 @@ import io.redpoll.proto.resp.RespWriter;
 public interface ScriptCalls {
     /// What a script may do.
     ///
-    /// @param mustRead whether a read-only command runs the script (EVAL_RO, FCALL_RO)
-    /// @param everywhere whether the script holds the locks of all slots, not only those of its declared keys
+    /// @param isReadOnlyCommand whether a read-only command runs the script (EVAL_RO, FCALL_RO)
+    /// @param locksAllSlots whether the script holds the locks of all slots, not only those of its declared keys
     /// @param variables the variables that outlive the script
-    record Bounds(ScriptFlags flags, boolean mustRead, boolean everywhere, Variables variables) {
+    record Bounds(ScriptFlags flags, boolean isReadOnlyCommand, boolean locksAllSlots, Variables variables) {
         /// Whether its writes are refused.
         public boolean isReadOnly() {
-            return mustRead || flags.noWrites();
+            return isReadOnlyCommand || flags.noWrites();
         }
 
         /// Whether it may write although memory is short.

@@ -59,7 +59,7 @@ public final class Syntax {
         int end = text.indexOf(' ');
         this.name = end < 0 ? text : text.substring(0, end);
         if (!NAME.matcher(name).matches()) {
-            throw wrong("the name is not valid");
+            throw syntaxError("the name is not valid");
         }
         var matcher = TOKENS.matcher(text).region(name.length(), text.length());
         while (matcher.find()) {
@@ -67,10 +67,11 @@ public final class Syntax {
         }
         this.arguments = List.copyOf(sequence(false));
         if (next < tokens.size()) {
-            throw wrong("'" + tokens.get(next) + "' closes nothing");
+            throw syntaxError("'" + tokens.get(next) + "' closes nothing");
         }
-        int least = nameCount() + arguments.stream().mapToInt(Argument::least).sum();
-        this.arity = arguments.stream().allMatch(Argument::isFixed) ? least : -least;
+        int wordsMin =
+                nameCount() + arguments.stream().mapToInt(Argument::wordsMin).sum();
+        this.arity = arguments.stream().allMatch(Argument::isFixed) ? wordsMin : -wordsMin;
         this.keys = KeyLayout.of(arguments, nameCount());
         this.takesCount = COUNT.matcher(hint()).find();
     }
@@ -127,14 +128,14 @@ public final class Syntax {
             } else if (token.equals("<")) {
                 found.add(oneOf(alternatives(">")));
             } else if (token.equals("|")) {
-                throw wrong("a bar stands alone");
+                throw syntaxError("a bar stands alone");
             } else if (isWord(token)) {
-                found.add(introduced(token));
+                found.add(readKeywordArguments(token));
             } else {
                 found.add(argument(token));
             }
             if (!inBrackets && peek("|")) {
-                bareChoice(found);
+                readUnbracketedChoice(found);
             }
         }
         return found;
@@ -145,7 +146,7 @@ public final class Syntax {
     private void optional(List<Argument> found) {
         var choices = alternatives("]");
         boolean repeats = tokens.get(next - 2).equals("...");
-        if (repeats && choices.size() == 1 && repeated(found, choices.getFirst())) {
+        if (repeats && choices.size() == 1 && tryMergeRepetition(found, choices.getFirst())) {
             return;
         }
         var choice = oneOf(choices).optional();
@@ -154,12 +155,12 @@ public final class Syntax {
 
     /// If `again` equals the arguments that were read last, merges both into one repeatable argument and returns true.
     /// The keyword need not be repeated, as in `WEIGHTS weight [weight ...]`.
-    private static boolean repeated(List<Argument> found, List<Argument> again) {
+    private static boolean tryMergeRepetition(List<Argument> found, List<Argument> again) {
         if (found.isEmpty()) {
             return false;
         }
         var last = found.getLast();
-        if (again.size() == 1 && last.token() != null && last.after(null).equals(again.getFirst())) {
+        if (again.size() == 1 && last.token() != null && last.withKeyword(null).equals(again.getFirst())) {
             found.set(found.size() - 1, last.multiple(false));
             return true;
         }
@@ -178,23 +179,23 @@ public final class Syntax {
         do {
             var choice = sequence(true);
             if (choice.isEmpty()) {
-                throw wrong("there is an empty choice");
+                throw syntaxError("there is an empty choice");
             }
             choices.add(choice);
-        } while (taken("|"));
-        taken("...");
-        if (!taken(close)) {
-            throw wrong("'" + close + "' is missing");
+        } while (tryConsume("|"));
+        tryConsume("...");
+        if (!tryConsume(close)) {
+            throw syntaxError("'" + close + "' is missing");
         }
         return choices;
     }
 
     /// `A|B|C` outside brackets: joins the words after the bars to the argument read last.
-    private void bareChoice(List<Argument> found) {
+    private void readUnbracketedChoice(List<Argument> found) {
         var choices = new ArrayList<>(List.of(found.removeLast()));
-        while (taken("|")) {
+        while (tryConsume("|")) {
             if (next == tokens.size()) {
-                throw wrong("it ends with a bar");
+                throw syntaxError("it ends with a bar");
             }
             var token = tokens.get(next++);
             choices.add(isWord(token) ? Argument.word(token) : argument(token));
@@ -212,17 +213,17 @@ public final class Syntax {
     }
 
     /// Reads the arguments that belong to a keyword.
-    private Argument introduced(String word) {
+    private Argument readKeywordArguments(String word) {
         var own = new ArrayList<Argument>();
         while (next < tokens.size() && isPlain(tokens.get(next))) {
             own.add(argument(tokens.get(next++)));
         }
-        return own.isEmpty() ? Argument.word(word) : blockOf(own).after(word);
+        return own.isEmpty() ? Argument.word(word) : blockOf(own).withKeyword(word);
     }
 
     private Argument argument(String token) {
         if (!ARGUMENT.matcher(token).matches()) {
-            throw wrong("'" + token + "' is neither an argument nor a word");
+            throw syntaxError("'" + token + "' is neither an argument nor a word");
         }
         int colon = token.indexOf(':');
         if (colon < 0) {
@@ -234,7 +235,7 @@ public final class Syntax {
                 return Argument.plain(token.substring(0, colon), known);
             }
         }
-        throw wrong("'" + type + "' is not a type");
+        throw syntaxError("'" + type + "' is not a type");
     }
 
     private static boolean isPlain(String token) {
@@ -249,7 +250,7 @@ public final class Syntax {
         return next < tokens.size() && tokens.get(next).equals(token);
     }
 
-    private boolean taken(String token) {
+    private boolean tryConsume(String token) {
         boolean is = peek(token);
         if (is) {
             next++;
@@ -257,8 +258,8 @@ public final class Syntax {
         return is;
     }
 
-    private IllegalArgumentException wrong(String why) {
-        return new IllegalArgumentException("syntax of a command: " + why + ": " + text);
+    private IllegalArgumentException syntaxError(String reason) {
+        return new IllegalArgumentException("syntax of a command: " + reason + ": " + text);
     }
 
     @Override

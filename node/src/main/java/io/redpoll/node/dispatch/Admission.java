@@ -226,7 +226,7 @@ public final class Admission {
         if (flags.noWrites()) {
             return null;
         }
-        if (bounds.mustRead()) {
+        if (bounds.isReadOnlyCommand()) {
             return CommandException.SCRIPT_WITH_WRITE_FLAG;
         }
         if ((restrictions & ServingState.REPLICA) != 0) {

@@ -131,7 +131,7 @@ final class DispatcherServices implements DispatchControl {
     public void runScript(Call call, ScriptCalls.Bounds bounds, Consumer<ScriptCalls> body) {
         var session = call.session();
         boolean isTransaction = transactions.isRunning();
-        if (bounds.everywhere() && !held.holdsAll()) {
+        if (bounds.locksAllSlots() && !held.holdsAll()) {
             router.widenToAll(call);
             dispatcher.afterLocking();
         }

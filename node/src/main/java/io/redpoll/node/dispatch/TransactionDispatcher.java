@@ -157,7 +157,7 @@ final class TransactionDispatcher {
             lock(session, transaction);
             dispatcher.afterLocking();
             long nowMs = dispatcher.nowMs();
-            if (transaction.isOvertaken(nowMs) || watchedKeys.hasLostWatchedKey(transaction.watcher())) {
+            if (transaction.hasWatchedKeyChanged(nowMs) || watchedKeys.hasLostWatchedKey(transaction.watcher())) {
                 session.reply().nilArray();
             } else {
                 if (isMovable && isTooSlowForLoop(session, transaction.bytes(), nowMs)) {

@@ -60,7 +60,7 @@ public final class GeoSearchCommands implements Family {
                     GROWS)
             .does("Returns or stores the places within a circle.")
             .since("3.2.0", COST)
-            .keysBehind(6, "STORE", "STOREDIST")
+            .keysAfterKeywords(6, "STORE", "STOREDIST")
             .keys((call, into) -> GeoSearch.keysOf(call, Form.RADIUS, into))
             .access(KeyAccess.READS, KeyAccess.REPLACES, KeyAccess.REPLACES)
             .by(this::georadius);
@@ -76,7 +76,7 @@ public final class GeoSearchCommands implements Family {
                     GROWS)
             .does("Returns or stores the places within a circle around a place.")
             .since("3.2.0", COST)
-            .keysBehind(5, "STORE", "STOREDIST")
+            .keysAfterKeywords(5, "STORE", "STOREDIST")
             .keys((call, into) -> GeoSearch.keysOf(call, Form.RADIUS_BY_MEMBER, into))
             .access(KeyAccess.READS, KeyAccess.REPLACES, KeyAccess.REPLACES)
             .by(this::georadiusbymember);

@@ -39,7 +39,7 @@ public final class Channels {
     /// limit.
     public static final int MESSAGE_BYTES_MAX = 32 << 20;
 
-    private static final int ORDERS = 64;
+    private static final int CHANNEL_LOCKS = 64;
 
     /// The approximate heap memory of one subscription, without the bytes of the name.
     private static final int SUBSCRIPTION_HEAP_BYTES = 800;
@@ -59,8 +59,8 @@ public final class Channels {
 
     private static final int BYTES_COMPARED_IN_A_STEP = 50;
 
-    /// The most work for one message of [#publishSoon(Slice, Slice)] on the caller's thread. It is low, because
-    /// one command can cause many events.
+    /// The most work for one message of [#publishWithoutWaiting(Slice, Slice)] on the caller's thread. It is low,
+    /// because one command can cause many events.
     private static final int STEPS_AT_ONCE_MAX = 200;
 
     /// The most work for a master's message before its next write. It is high, because queued messages can be dropped.
@@ -79,7 +79,7 @@ public final class Channels {
     private final Map<Session, Subscriber> subscriberOfSession = new ConcurrentHashMap<>();
 
     /// When a master's writes will have had as much time as its slow messages. Used by the thread that applies them.
-    private long masterIsEvenAtNs = System.nanoTime();
+    private long masterCatchUpEndNs = System.nanoTime();
 
     /// The patterns of `listeners` again, for publishers. Walking a hash table takes as long as at its largest size.
     private final Set<Name> patterns = new ConcurrentSkipListSet<>();
@@ -95,9 +95,9 @@ public final class Channels {
 
     /// Striped locks, selected by the hash of the channel's name. A lock is held while a message is delivered, so that
     /// all subscribers get the messages in the same order.
-    private final Object[] orders = new Object[ORDERS];
+    private final Object[] channelLocks = new Object[CHANNEL_LOCKS];
 
-    /// The last argument of [#endElsewhere(IntPredicate)].
+    /// The last argument of [#endSubscriptionsOfLostSlots(IntPredicate)].
     private volatile IntPredicate servedSlots = _ -> true;
 
     /// Uses Redis's default for the output limit of subscribers.
@@ -117,8 +117,8 @@ public final class Channels {
         for (var kind : Kind.values()) {
             listeners.put(kind, new ConcurrentHashMap<>());
         }
-        for (int i = 0; i < ORDERS; i++) {
-            orders[i] = new Object();
+        for (int i = 0; i < CHANNEL_LOCKS; i++) {
+            channelLocks[i] = new Object();
         }
     }
 
@@ -142,7 +142,7 @@ public final class Channels {
 
     /// Like [#publish(Slice, Slice)], for a caller that can neither wait nor move to a worker thread. If there are
     /// many patterns or subscribers, a background thread delivers the message.
-    void publishSoon(Slice channel, Slice message) {
+    void publishWithoutWaiting(Slice channel, Slice message) {
         if (matchingSteps(channel) + eventSubscriptions() <= STEPS_AT_ONCE_MAX) {
             publish(channel, message);
             return;
@@ -154,19 +154,19 @@ public final class Channels {
 
     /// Like [#publish(byte[], byte[])] or [#publishInShard(byte[], byte[])], for the thread that applies a master's
     /// writes. If deliveries take long, a background thread delivers the message, or it is dropped if many wait.
-    public void publishOfMaster(byte[] channel, byte[] message, boolean isSharded) {
+    public void publishFromMaster(byte[] channel, byte[] message, boolean isSharded) {
         var name = Name.of(channel);
         Runnable delivery = isSharded
                 ? () -> deliver(Kind.SHARD_CHANNEL, name, message, List.of())
                 : () -> deliver(Kind.CHANNEL, name, message, matches(name));
         long beganNs = System.nanoTime();
         if (queue.isEmpty()
-                && masterIsEvenAtNs - beganNs < SLOW_SERIES_NS
+                && masterCatchUpEndNs - beganNs < SLOW_SERIES_NS
                 && (isSharded || matchingSteps(channel.length) <= STEPS_OF_MASTER_MAX)) {
             delivery.run();
             long tookNs = System.nanoTime() - beganNs;
             if (tookNs > SLOW_MESSAGE_NS) {
-                masterIsEvenAtNs = beganNs + Math.max(0, masterIsEvenAtNs - beganNs) + 2 * tookNs;
+                masterCatchUpEndNs = beganNs + Math.max(0, masterCatchUpEndNs - beganNs) + 2 * tookNs;
             }
         } else {
             queue.addOrDrop((long) channel.length + message.length, delivery);
@@ -191,7 +191,7 @@ public final class Channels {
     }
 
     private int deliver(Kind kind, Name name, byte[] payload, List<Name> matches) {
-        synchronized (orderOf(name)) {
+        synchronized (lockOf(name)) {
             int count = deliver(kind, name, payload);
             if (!matches.isEmpty()) {
                 var message = new Message(name, payload);
@@ -249,8 +249,8 @@ public final class Channels {
         return publish(Kind.SHARD_CHANNEL, name, payload, List.of());
     }
 
-    private Object orderOf(Name name) {
-        return orders[((name.hashCode() * 0x9e37_79b9) >>> 16) % ORDERS];
+    private Object lockOf(Name name) {
+        return channelLocks[((name.hashCode() * 0x9e37_79b9) >>> 16) % CHANNEL_LOCKS];
     }
 
     private int deliver(Kind kind, Name channel, byte[] payload) {
@@ -311,10 +311,10 @@ public final class Channels {
                 && !listeners(kind).containsKey(name)) {
             throw CommandException.error("all patterns together may have only " + patternBytesMax + " bytes");
         }
-        var subscriber = Objects.requireNonNullElseGet(subscriberOfSession.get(session), () -> begin(session));
-        if (!subscriber.to(kind).contains(name)) {
+        var subscriber = Objects.requireNonNullElseGet(subscriberOfSession.get(session), () -> addSubscriber(session));
+        if (!subscriber.namesOf(kind).contains(name)) {
             session.hold(heapBytes(name));
-            subscriber.to(kind).add(name);
+            subscriber.namesOf(kind).add(name);
             eventSubscriptions.addAndGet(mayGetEvents(kind, name) ? 1 : 0);
             listeners(kind).compute(name, (same, before) -> {
                 var set = before;
@@ -328,7 +328,7 @@ public final class Channels {
                 set.add(subscriber);
                 return set;
             });
-            subscriber.count();
+            subscriber.updateCounts();
         }
     }
 
@@ -336,7 +336,7 @@ public final class Channels {
         return SUBSCRIPTION_HEAP_BYTES + 2L * name.bytes().length;
     }
 
-    private Subscriber begin(Session session) {
+    private Subscriber addSubscriber(Session session) {
         session.hold(SUBSCRIBER_HEAP_BYTES);
         session.onDisconnect(this, () -> unsubscribeAll(session));
         var subscriber = new Subscriber(session, unsentBytesMax);
@@ -347,10 +347,10 @@ public final class Channels {
     /// Removes a subscription, if it exists. On the session's event loop.
     void unsubscribe(Session session, Kind kind, Name name) {
         var subscriber = subscriberOfSession.get(session);
-        if (subscriber != null && subscriber.to(kind).remove(name)) {
-            forget(subscriber, kind, name);
+        if (subscriber != null && subscriber.namesOf(kind).remove(name)) {
+            removeSubscription(subscriber, kind, name);
             session.hold(-heapBytes(name));
-            subscriber.count();
+            subscriber.updateCounts();
         }
     }
 
@@ -360,7 +360,7 @@ public final class Channels {
         return name.bytes().length > 0 && beginnings.indexOf(name.bytes()[0]) >= 0;
     }
 
-    private void forget(Subscriber subscriber, Kind kind, Name name) {
+    private void removeSubscription(Subscriber subscriber, Kind kind, Name name) {
         eventSubscriptions.addAndGet(mayGetEvents(kind, name) ? -1 : 0);
         listeners(kind).computeIfPresent(name, (same, set) -> {
             set.remove(subscriber);
@@ -386,7 +386,7 @@ public final class Channels {
     /// The session's subscriptions, in the order in which they were made. On the session's event loop.
     List<Name> subscriptions(Session session, Kind kind) {
         var subscriber = subscriberOfSession.get(session);
-        return subscriber == null ? List.of() : List.copyOf(subscriber.to(kind));
+        return subscriber == null ? List.of() : List.copyOf(subscriber.namesOf(kind));
     }
 
     /// Removes all subscriptions of the session without notifying it. On the session's event loop.
@@ -396,33 +396,33 @@ public final class Channels {
             return;
         }
         for (var kind : Kind.values()) {
-            for (var name : subscriber.to(kind)) {
-                forget(subscriber, kind, name);
+            for (var name : subscriber.namesOf(kind)) {
+                removeSubscription(subscriber, kind, name);
                 session.hold(-heapBytes(name));
             }
-            subscriber.to(kind).clear();
+            subscriber.namesOf(kind).clear();
         }
         session.hold(-SUBSCRIBER_HEAP_BYTES);
-        subscriber.count();
+        subscriber.updateCounts();
     }
 
     /// Ends all subscriptions to channels of slots that this node does not serve any more, and notifies the clients,
     /// which then subscribe on the right node.
     ///
     /// @param isServed whether this node serves the channels of a slot
-    public void endElsewhere(IntPredicate isServed) {
+    public void endSubscriptionsOfLostSlots(IntPredicate isServed) {
         servedSlots = isServed;
         listeners(Kind.SHARD_CHANNEL).forEach((name, subscribers) -> {
             if (!isServed.test(name.slot())) {
                 for (var subscriber : subscribers) {
-                    subscriber.scheduleCheck(() -> endUnserved(subscriber));
+                    subscriber.scheduleCheck(() -> unsubscribeFromLostSlots(subscriber));
                 }
             }
         });
     }
 
-    private void endUnserved(Subscriber subscriber) {
-        for (var name : List.copyOf(subscriber.to(Kind.SHARD_CHANNEL))) {
+    private void unsubscribeFromLostSlots(Subscriber subscriber) {
+        for (var name : List.copyOf(subscriber.namesOf(Kind.SHARD_CHANNEL))) {
             if (!servedSlots.test(name.slot())) {
                 endShardChannel(subscriber, name);
             }
@@ -448,7 +448,7 @@ public final class Channels {
     }
 
     /// The clients with subscriptions for which they have no permission, or have lost it.
-    public Set<Session> withoutPermission(Permission permission) {
+    public Set<Session> unauthorizedSubscribers(Permission permission) {
         var found = new HashSet<Session>();
         for (var kind : Kind.values()) {
             listeners(kind).forEach((name, subscribers) -> {

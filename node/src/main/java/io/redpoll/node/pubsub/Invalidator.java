@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// commands of a batch. Clients rely on this order, which is that of Redis.
 public final class Invalidator {
     /// The most keys that are evicted from the tracking table for each new one, if the table is too large.
-    private static final int EFFORT = 100;
+    private static final int EVICTIONS_PER_KEY_MAX = 100;
 
     /// The heap limit for the names of keys that are changed together. Above it, clients are told to drop all keys.
     private static final long NAMES_BYTES_MAX = Math.min(4 << 20, HeapBudget.COMMANDS.bytesMax() / 32);
@@ -44,23 +44,24 @@ public final class Invalidator {
     private final HeapAccount heap = HeapBudget.COMMANDS.open();
     private final TrackingTable.Ids ids = new TrackingTable.Ids();
     private final KeyPositions positions = new KeyPositions();
-    private List<Invalidation> own = new ArrayList<>();
+    private List<Invalidation> ownMessages = new ArrayList<>();
 
     /// The messages for the blocked session that is being served. Above [#UNCHARGED_BYTES_MAX], a single invalidation
     /// of all keys replaces them.
-    private final List<Invalidation> held = new ArrayList<>();
+    private final List<Invalidation> heldMessages = new ArrayList<>();
 
     private long heldBytes;
     private @Nullable Session served;
 
     /// Keys changed since the last [#endBatch()], each with the session that changed it last; for changes without a
     /// session, with this thread's own marker.
-    private final TreeMap<byte[], Object> changed = new TreeMap<>(Arrays::compareUnsigned);
+    private final TreeMap<byte[], Object> changedKeys = new TreeMap<>(Arrays::compareUnsigned);
 
-    /// The sessions and markers that are values in `changed`. May also contain some that were overwritten there.
-    private final Set<Object> changers = Collections.newSetFromMap(new IdentityHashMap<>());
+    /// The sessions and markers that are values in `changedKeys`. May also contain some that were overwritten there.
+    private final Set<Object> writers = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    /// The size of the messages about the keys in `changed`. If it exceeds [#NAMES_BYTES_MAX], the names are dropped.
+    /// The size of the messages about the keys in `changedKeys`. If it exceeds [#NAMES_BYTES_MAX], the names are
+    /// dropped.
     private long changedBytes;
 
     /// The size of the invalidations for the current session since its last reply. If it exceeds
@@ -70,9 +71,9 @@ public final class Invalidator {
     private @Nullable Session current;
 
     /// The client's own session. It differs from `current` if the commands run on another thread.
-    private @Nullable Session changer;
+    private @Nullable Session writer;
 
-    private boolean replying;
+    private boolean isReplying;
 
     public Invalidator(Tracking tracking) {
         this.tracking = tracking;
@@ -81,21 +82,21 @@ public final class Invalidator {
     /// Called before a batch of this client's commands, on its event loop.
     public void beginBatch(Session session) {
         current = session;
-        changer = session.delegation().client();
+        writer = session.delegation().client();
     }
 
     /// Called before a command of the session. Messages to the session wait for [#endCommand()].
     public void beginCommand() {
-        replying = true;
+        isReplying = true;
     }
 
     /// Called when the session's command has replied.
     public void endCommand() {
-        replying = false;
+        isReplying = false;
         var session = current;
-        if (!own.isEmpty() && session != null) {
-            own.forEach(message -> write(message, session));
-            own = new ArrayList<>();
+        if (!ownMessages.isEmpty() && session != null) {
+            ownMessages.forEach(message -> write(message, session));
+            ownMessages = new ArrayList<>();
         }
         ownBytes = 0;
     }
@@ -108,10 +109,10 @@ public final class Invalidator {
     /// Called when the blocked session has its reply.
     public void release() {
         var to = Objects.requireNonNull(served);
-        for (var message : held) {
+        for (var message : heldMessages) {
             to.mailbox().put(message, Invalidation.OF_MANY);
         }
-        held.clear();
+        heldMessages.clear();
         heldBytes = 0;
         served = null;
     }
@@ -125,12 +126,12 @@ public final class Invalidator {
     public void endBatch() {
         if (changedBytes > NAMES_BYTES_MAX) {
             broadcastAll();
-        } else if (!changed.isEmpty()) {
+        } else if (!changedKeys.isEmpty()) {
             broadcast();
         }
-        changed.clear();
-        if (!changers.isEmpty()) {
-            changers.clear(); // which is slower than the check
+        changedKeys.clear();
+        if (!writers.isEmpty()) {
+            writers.clear(); // which is slower than the check
         }
         if (heap.usedBytes() > 0) {
             heap.release(heap.usedBytes());
@@ -138,7 +139,7 @@ public final class Invalidator {
         changedBytes = 0;
         ownBytes = 0;
         current = null;
-        changer = null;
+        writer = null;
     }
 
     private static void write(Invalidation message, Session to) {
@@ -161,45 +162,45 @@ public final class Invalidator {
         command.findKeys(call, positions);
         for (int i = 0; i < positions.count(); i++) {
             tracking.table().add(call.at(positions.at(i)), id);
-            shrink(EFFORT);
+            shrink(EVICTIONS_PER_KEY_MAX);
         }
     }
 
     /// Removes keys from the table if it has too many.
-    void shrink(int effort) {
-        for (int i = 0; i < effort && tracking.isOverfull(); i++) {
+    void shrink(int evictionsMax) {
+        for (int i = 0; i < evictionsMax && tracking.isOverfull(); i++) {
             if (!tracking.table().removeAny(ids)) {
                 return;
             }
-            tellAll(ids.key == null ? Invalidation.ofAll() : Invalidation.of(ids.key), null);
+            notifyReaders(ids.key == null ? Invalidation.ofAll() : Invalidation.of(ids.key), null);
         }
     }
 
     /// Called when a key was changed, under its slot's lock.
     public void changed(Slice key) {
         if (key.length() > Slice.TEXT_BYTES_MAX) {
-            changedLong(key);
+            longKeyChanged(key);
             return;
         }
         if (tracking.prefixCount() > 0 && changedBytes <= NAMES_BYTES_MAX) {
             noteForBroadcast(key);
         }
         if (tracking.table().remove(key, ids)) {
-            tellAll(Invalidation.of(key.toBytes()), changer);
+            notifyReaders(Invalidation.of(key.toBytes()), writer);
         }
     }
 
     /// Handles the change of a key with a very long name. The name may be as large as the heap, so it is not sent:
     /// clients that may have cached the key are told to drop all keys instead.
-    private void changedLong(Slice key) {
+    private void longKeyChanged(Slice key) {
         if (tracking.table().remove(key, ids)) {
-            tellAll(Invalidation.ofAll(), changer);
+            notifyReaders(Invalidation.ofAll(), writer);
         }
         tracking.prefixes().forEachOf(key, prefix -> {
             for (var tracker : prefix.sessions()) {
                 var mode = tracker.subscriptions().tracking();
-                if (mode != null && !(mode.isNoLoop() && tracker == changer)) {
-                    tell(tracker, mode, Invalidation.ofAll());
+                if (mode != null && !(mode.isNoLoop() && tracker == writer)) {
+                    notifyTracker(tracker, mode, Invalidation.ofAll());
                 }
             }
         });
@@ -212,12 +213,12 @@ public final class Invalidator {
         if (messages == 0) {
             return;
         }
-        Object by = changer == null ? this : changer;
-        changers.add(by);
-        if (changed.put(key.toBytes(), by) == null) {
+        Object by = writer == null ? this : writer;
+        writers.add(by);
+        if (changedKeys.put(key.toBytes(), by) == null) {
             changedBytes = charge(changedBytes + (long) messages * (key.length() + NAME_HEAP_BYTES));
             if (changedBytes > NAMES_BYTES_MAX) {
-                changed.clear();
+                changedKeys.clear();
             }
         }
     }
@@ -233,12 +234,12 @@ public final class Invalidator {
         return missingBytes <= 0 || heap.tryCharge(missingBytes) ? bytes : NAMES_BYTES_MAX + 1;
     }
 
-    private void tellAll(Invalidation message, @Nullable Session changer) {
+    private void notifyReaders(Invalidation message, @Nullable Session writer) {
         for (int i = 0; i < ids.count; i++) {
             var tracker = tracking.sessions().find(ids.ids[i]);
             var mode = tracker == null ? null : tracker.subscriptions().tracking();
-            if (tracker != null && mode != null && !mode.isBroadcast() && !(mode.isNoLoop() && tracker == changer)) {
-                tell(tracker, mode, message);
+            if (tracker != null && mode != null && !mode.isBroadcast() && !(mode.isNoLoop() && tracker == writer)) {
+                notifyTracker(tracker, mode, message);
             }
         }
     }
@@ -249,7 +250,7 @@ public final class Invalidator {
         for (var tracker : tracking.trackers()) {
             var mode = tracker.subscriptions().tracking();
             if (mode != null) {
-                tell(tracker, mode, Invalidation.ofAll());
+                notifyTracker(tracker, mode, Invalidation.ofAll());
             }
         }
     }
@@ -258,7 +259,7 @@ public final class Invalidator {
         for (var tracker : tracking.trackers()) {
             var mode = tracker.subscriptions().tracking();
             if (mode != null && mode.isBroadcast()) {
-                tell(tracker, mode, Invalidation.ofAll());
+                notifyTracker(tracker, mode, Invalidation.ofAll());
             }
         }
     }
@@ -266,8 +267,8 @@ public final class Invalidator {
     private void broadcast() {
         for (var prefix : tracking.prefixes().all()) {
             var keys = new ArrayList<byte[]>();
-            for (var key : changed.tailMap(prefix.bytes()).keySet()) {
-                if (!prefix.isOf(key)) {
+            for (var key : changedKeys.tailMap(prefix.bytes()).keySet()) {
+                if (!prefix.isPrefixOf(key)) {
                     break;
                 }
                 keys.add(key);
@@ -275,28 +276,29 @@ public final class Invalidator {
             if (!keys.isEmpty()) {
                 var message = Invalidation.of(keys);
                 for (var tracker : prefix.sessions()) {
-                    tellOf(keys, message, tracker);
+                    notifyOfBroadcast(keys, message, tracker);
                 }
             }
         }
     }
 
-    private void tellOf(List<byte[]> keys, Invalidation ofAllKeys, Session tracker) {
+    private void notifyOfBroadcast(List<byte[]> keys, Invalidation fullMessage, Session tracker) {
         var mode = tracker.subscriptions().tracking();
         if (mode == null) {
             return;
         }
-        if (!mode.isNoLoop() || !changers.contains(tracker)) {
-            tell(tracker, mode, ofAllKeys);
+        if (!mode.isNoLoop() || !writers.contains(tracker)) {
+            notifyTracker(tracker, mode, fullMessage);
             return;
         }
-        var ofOthers = keys.stream().filter(key -> changed.get(key) != tracker).toList();
-        if (!ofOthers.isEmpty()) {
-            tell(tracker, mode, Invalidation.of(ofOthers));
+        var changedByOthers =
+                keys.stream().filter(key -> changedKeys.get(key) != tracker).toList();
+        if (!changedByOthers.isEmpty()) {
+            notifyTracker(tracker, mode, Invalidation.of(changedByOthers));
         }
     }
 
-    private void tell(Session tracker, KeyTracking mode, Invalidation message) {
+    private void notifyTracker(Session tracker, KeyTracking mode, Invalidation message) {
         if (mode.redirect() == 0) {
             send(tracker, message);
             return;
@@ -315,7 +317,7 @@ public final class Invalidator {
             keepHeld(message);
         } else if (to != current) {
             to.mailbox().put(message, Invalidation.OF_MANY);
-        } else if (replying) {
+        } else if (isReplying) {
             keepOwn(message);
         } else if (ownBytes <= NAMES_BYTES_MAX) {
             ownBytes += message.bytes() + NAME_HEAP_BYTES;
@@ -326,20 +328,20 @@ public final class Invalidator {
     private void keepHeld(Invalidation message) {
         heldBytes += message.bytes() + NAME_HEAP_BYTES;
         if (heldBytes <= UNCHARGED_BYTES_MAX) {
-            held.add(message);
+            heldMessages.add(message);
         } else {
-            held.clear();
-            held.add(Invalidation.OF_MANY);
+            heldMessages.clear();
+            heldMessages.add(Invalidation.OF_MANY);
         }
     }
 
     private void keepOwn(Invalidation message) {
         ownBytes = charge(ownBytes + message.bytes() + NAME_HEAP_BYTES);
         if (ownBytes <= NAMES_BYTES_MAX) {
-            own.add(message);
+            ownMessages.add(message);
         } else {
-            own.clear();
-            own.add(Invalidation.OF_MANY);
+            ownMessages.clear();
+            ownMessages.add(Invalidation.OF_MANY);
         }
     }
 }

@@ -61,7 +61,7 @@ public final class Notifier {
         if (isExpected) {
             notifications.channels().publish(channel, message);
         } else {
-            notifications.channels().publishSoon(channel, message);
+            notifications.channels().publishWithoutWaiting(channel, message);
         }
     }
 

@@ -33,7 +33,7 @@ final class Prefix {
     /// The number of leading bytes that the key and this prefix have in common.
     ///
     /// @param known the number of leading bytes that are already known to be equal
-    int countSame(Slice key, int known) {
+    int commonLength(Slice key, int known) {
         int most = Math.min(key.length(), bytes.length);
         if (most - known > SINGLE_BYTES_MAX) {
             long at = MemorySegment.mismatch(
@@ -47,7 +47,7 @@ final class Prefix {
         return same;
     }
 
-    boolean isOf(byte[] key) {
+    boolean isPrefixOf(byte[] key) {
         return key.length >= bytes.length && Arrays.equals(key, 0, bytes.length, bytes, 0, bytes.length);
     }
 }

@@ -95,7 +95,7 @@ final class Prefixes {
         // A skipped prefix differs from the key at the same byte as the one before.
         for (int i = 0; i < shared.length && shared[i] == same; i = skipSharing(i + 1, same + 1)) {
             var prefix = sorted.get(i);
-            same = prefix.countSame(key, same);
+            same = prefix.commonLength(key, same);
             if (same == prefix.bytes().length) {
                 action.accept(prefix);
                 found++;

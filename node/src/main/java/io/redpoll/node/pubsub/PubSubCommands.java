@@ -37,21 +37,21 @@ public final class PubSubCommands implements Family {
         return Group.PUBSUB;
     }
 
-    private static Declaration listens(String syntax) {
+    private static Declaration subscription(String syntax) {
         return runs(syntax, PUBSUB, NOSCRIPT, LOADING, STALE);
     }
 
-    final Command subscribe = listens("subscribe channel [channel ...]")
+    final Command subscribe = subscription("subscribe channel [channel ...]")
             .does("Subscribes to channels.")
             .since("2.0.0", "O(N) where N is the number of channels")
             .by(call -> subscribe(call, Kind.CHANNEL));
 
-    final Command psubscribe = listens("psubscribe pattern [pattern ...]")
+    final Command psubscribe = subscription("psubscribe pattern [pattern ...]")
             .does("Subscribes to all channels that match patterns.")
             .since("2.0.0", "O(N) where N is the number of patterns")
             .by(call -> subscribe(call, Kind.PATTERN));
 
-    final Command ssubscribe = listens("ssubscribe shardchannel:key [shardchannel:key ...]")
+    final Command ssubscribe = subscription("ssubscribe shardchannel:key [shardchannel:key ...]")
             .does("Subscribes to sharded channels.")
             .since("7.0.0", "O(N) where N is the number of channels")
             .access(KeyAccess.NAMES)
@@ -87,17 +87,17 @@ public final class PubSubCommands implements Family {
                         + session.subscriptions().patternCount();
     }
 
-    final Command unsubscribe = listens("unsubscribe [channel [channel ...]]")
+    final Command unsubscribe = subscription("unsubscribe [channel [channel ...]]")
             .does("Unsubscribes from channels; without arguments, from all.")
             .since("2.0.0", "O(N) where N is the number of channels")
             .by(call -> unsubscribe(call, Kind.CHANNEL));
 
-    final Command punsubscribe = listens("punsubscribe [pattern [pattern ...]]")
+    final Command punsubscribe = subscription("punsubscribe [pattern [pattern ...]]")
             .does("Unsubscribes from patterns; without arguments, from all.")
             .since("2.0.0", "O(N) where N is the number of patterns")
             .by(call -> unsubscribe(call, Kind.PATTERN));
 
-    final Command sunsubscribe = listens("sunsubscribe [shardchannel:key [shardchannel:key ...]]")
+    final Command sunsubscribe = subscription("sunsubscribe [shardchannel:key [shardchannel:key ...]]")
             .does("Unsubscribes from sharded channels; without arguments, from all.")
             .since("7.0.0", "O(N) where N is the number of channels")
             .access(KeyAccess.NAMES)

@@ -35,17 +35,17 @@ final class Subscriber {
     }
 
     /// The session's subscriptions of one kind. Only the session's event loop may change them.
-    Set<Name> to(Kind kind) {
+    Set<Name> namesOf(Kind kind) {
         return subscriptions.getOrDefault(kind, Set.of());
     }
 
     /// Updates the session's number of subscriptions.
-    void count() {
+    void updateCounts() {
         session.subscriptions()
                 .setCounts(
-                        to(Kind.CHANNEL).size(),
-                        to(Kind.PATTERN).size(),
-                        to(Kind.SHARD_CHANNEL).size());
+                        namesOf(Kind.CHANNEL).size(),
+                        namesOf(Kind.PATTERN).size(),
+                        namesOf(Kind.SHARD_CHANNEL).size());
     }
 
     /// Runs a check of the subscriptions on the session's event loop. Does nothing if one is pending, so that tasks
@@ -88,7 +88,7 @@ final class Subscriber {
 
         @Override
         public void writeTo(ByteBuf out, Session to) {
-            if (subscriber.to(kind).contains(subscribed)) {
+            if (subscriber.namesOf(kind).contains(subscribed)) {
                 message.writeTo(out, to.reply().protocol(), kind, subscribed);
             }
         }

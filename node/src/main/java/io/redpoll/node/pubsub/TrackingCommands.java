@@ -223,11 +223,11 @@ public final class TrackingCommands implements Family {
             var all = new TreeSet<byte[]>(Arrays::compareUnsigned);
             all.addAll(known);
             for (var prefix : prefixes) {
-                requireApart(prefix, all, "an existing");
+                requireNoOverlap(prefix, all, "an existing");
             }
             var given = new TreeSet<byte[]>(Arrays::compareUnsigned);
             for (var prefix : prefixes.reversed()) {
-                requireApart(prefix, given, "another provided");
+                requireNoOverlap(prefix, given, "another provided");
                 given.add(prefix);
             }
             all.addAll(prefixes);
@@ -244,7 +244,7 @@ public final class TrackingCommands implements Family {
         /// Refuses a prefix that overlaps another, that is, if one of them begins with the other. Apart from
         /// the empty prefix, the others do not overlap each other, so only the empty prefix and the neighbours
         /// in sort order need to be checked.
-        private static void requireApart(byte[] prefix, NavigableSet<byte[]> others, String which) {
+        private static void requireNoOverlap(byte[] prefix, NavigableSet<byte[]> others, String which) {
             for (var other : Arrays.asList(others.floor(EVERYTHING), others.floor(prefix), others.ceiling(prefix))) {
                 int shared = other == null ? 0 : Math.min(prefix.length, other.length);
                 if (other != null && Arrays.equals(prefix, 0, shared, other, 0, shared)) {

@@ -128,7 +128,7 @@ final class TrackingTable {
         }
     }
 
-    private long moveIfLeaving(long block, long bytes, Evacuation evacuation) {
+    private long moveIfEvacuated(long block, long bytes, Evacuation evacuation) {
         if (!evacuation.concerns(block)) {
             return block;
         }
@@ -216,7 +216,7 @@ final class TrackingTable {
         return entry + IDS + 8L * Memory.getInt(entry + CAPACITY);
     }
 
-    private static boolean isOf(long entry, Slice key) {
+    private static boolean hasKey(long entry, Slice key) {
         return Memory.getLong(entry + HASH) == key.hash()
                 && Memory.getInt(entry + KEY_LENGTH) == key.length()
                 && Memory.equal(keyOf(entry), key.address(), keptBytes(key.length()));
@@ -253,7 +253,7 @@ final class TrackingTable {
             int head = headOf(key.hash());
             long before = 0;
             for (long entry = heads.get(head); entry != 0; entry = Memory.getLong(entry)) {
-                if (isOf(entry, key)) {
+                if (hasKey(entry, key)) {
                     addTo(entry, before, head, session);
                     return;
                 }
@@ -285,10 +285,10 @@ final class TrackingTable {
             }
             long target = entry;
             if (sessions == Memory.getInt(entry + CAPACITY)) {
-                sessions = dropGone(entry, sessions);
+                sessions = removeDisconnected(entry, sessions);
                 place = placeOf(entry, sessions, session);
                 if (sessions == Memory.getInt(entry + CAPACITY)) {
-                    target = widened(entry, sessions * 2);
+                    target = growEntry(entry, sessions * 2);
                     if (before == 0) {
                         heads.set(head, target);
                     } else {
@@ -323,7 +323,7 @@ final class TrackingTable {
         }
 
         /// Removes sessions that have disconnected; returns how many remain.
-        private int dropGone(long entry, int sessions) {
+        private int removeDisconnected(long entry, int sessions) {
             int kept = 0;
             for (int i = 0; i < sessions; i++) {
                 long id = Memory.getLong(entry + IDS + 8L * i);
@@ -335,7 +335,7 @@ final class TrackingTable {
             return kept;
         }
 
-        private long widened(long entry, int capacity) {
+        private long growEntry(long entry, int capacity) {
             int keyLength = Memory.getInt(entry + KEY_LENGTH);
             long wide = allocate(bytes(capacity, keyLength));
             Memory.copy(entry, wide, IDS + 8L * Memory.getInt(entry + CAPACITY));
@@ -368,7 +368,7 @@ final class TrackingTable {
             int head = headOf(key.hash());
             long before = 0;
             for (long entry = heads.get(head); entry != 0; entry = Memory.getLong(entry)) {
-                if (isOf(entry, key)) {
+                if (hasKey(entry, key)) {
                     long next = Memory.getLong(entry);
                     if (before == 0) {
                         heads.set(head, next);
@@ -418,11 +418,11 @@ final class TrackingTable {
             if (count == 0) {
                 return;
             }
-            heads = new Heads(moveIfLeaving(heads.address, 8L * heads.length, evacuation), heads.length);
+            heads = new Heads(moveIfEvacuated(heads.address, 8L * heads.length, evacuation), heads.length);
             for (int head = 0; head < heads.length; head++) {
                 long link = heads.address + 8L * head;
                 for (long entry = Memory.getLong(link); entry != 0; entry = Memory.getLong(link)) {
-                    long moved = moveIfLeaving(entry, bytesOf(entry), evacuation);
+                    long moved = moveIfEvacuated(entry, bytesOf(entry), evacuation);
                     Memory.putLong(link, moved);
                     link = moved;
                 }

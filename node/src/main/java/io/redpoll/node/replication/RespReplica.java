@@ -147,7 +147,7 @@ final class RespReplica implements Replica {
 
     private void sync() {
         try {
-            if (sendEverything() && introduction.wantsOnlyFile()) {
+            if (sendEverything() && introduction.wantsOnlySnapshot()) {
                 awaitEmptyQueue(); // the end of the session discards it
                 session.connection().closeAfterReply();
             }
@@ -173,7 +173,7 @@ final class RespReplica implements Replica {
             version = RdbVersion.VALKEY_9;
         }
         var contents = new Saver.Contents(!introduction.leavesOutKeys(), !introduction.leavesOutFunctions(), version);
-        boolean needsStream = speaksPsync || !introduction.wantsOnlyFile();
+        boolean needsStream = speaksPsync || !introduction.wantsOnlySnapshot();
         var written = home.saver().write(contents, needsStream ? this::join : () -> {}, this::betweenPieces);
         if (written == null) {
             end("the data could not be written: the log says why");
@@ -197,7 +197,7 @@ final class RespReplica implements Replica {
                 Long.toString(TimeUnit.NANOSECONDS.toMillis(home.time().nowNs() - began))
             });
         }
-        if (!introduction.wantsOnlyFile()) {
+        if (!introduction.wantsOnlySnapshot()) {
             heardAtNs = home.time().nowNs();
             stage = Stage.ONLINE;
             sendOn();
@@ -342,7 +342,7 @@ final class RespReplica implements Replica {
     void sendOn() {
         var stream = home.stream();
         var from = place;
-        if (stream == null || from == null || stage != Stage.ONLINE || introduction.wantsOnlyFile()) {
+        if (stream == null || from == null || stage != Stage.ONLINE || introduction.wantsOnlySnapshot()) {
             return;
         }
         synchronized (this) {

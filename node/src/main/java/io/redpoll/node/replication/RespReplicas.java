@@ -97,7 +97,7 @@ public final class RespReplicas implements AutoCloseable {
                 Long.toString(offset),
                 Long.toString(current.end() - offset + 1)
             });
-            replica.goOn("+CONTINUE" + (session.introduction().learnsIds() ? " " + id : "") + "\r\n");
+            replica.goOn("+CONTINUE" + (session.introduction().acceptsNewId() ? " " + id : "") + "\r\n");
             return;
         }
         if (!id.equals("?")) {

@@ -114,7 +114,7 @@ public final class SyncCommands implements Family {
                     introduction.host(host);
                 }
                 case "capa" -> introduction.capability(value.toString());
-                case "rdb-only" -> introduction.wantsOnlyFile(zeroOrOne(call, i + 1));
+                case "rdb-only" -> introduction.wantsOnlySnapshot(zeroOrOne(call, i + 1));
                 case "rdb-filter-only" -> filter(introduction, value.toString());
                 case "version" -> introduction.isValkey9(isValkey9(value));
                 case HAS_KEYS -> requireKeys(call, i);

@@ -52,7 +52,7 @@ public final class EvalCommands implements Family {
             .does("Runs a Lua script.")
             .since("2.6.0", "Depends on the script.")
             .access(KeyAccess.EXCHANGES)
-            .replicatesWhere(this::evalMayWrite)
+            .replicatesIf(this::evalMayWrite)
             .preparedBy(call -> compiled(call, false))
             .by(this::eval);
 
@@ -87,7 +87,7 @@ public final class EvalCommands implements Family {
             .does("Runs a cached Lua script by its SHA1.")
             .since("2.6.0", "Depends on the script.")
             .access(KeyAccess.EXCHANGES)
-            .replicatesWhere(this::evalshaMayWrite)
+            .replicatesIf(this::evalshaMayWrite)
             .by(this::evalsha);
 
     /// Replies with what the script returns.

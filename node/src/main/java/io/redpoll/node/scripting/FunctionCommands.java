@@ -100,7 +100,7 @@ public final class FunctionCommands implements Family {
             .does("Calls a function of a library.")
             .since("7.0.0", "Depends on the function.")
             .access(KeyAccess.EXCHANGES)
-            .replicatesWhere(this::mayWrite)
+            .replicatesIf(this::mayWrite)
             .by(this::fcall);
 
     /// Replies with what the function returns.

@@ -112,7 +112,8 @@ public final class Scripts implements AutoCloseable {
         }
         var engine = engines.get();
         var run = body.begin(engine);
-        boolean holdsEverything = bounds.everywhere() || call.session().isQueueing(); // as a transaction with a script
+        boolean holdsEverything =
+                bounds.locksAllSlots() || call.session().isQueueing(); // as a transaction with a script
         var script = new RunningScript(engine, run, calls, name, body.isFunction(), call, holdsEverything);
         run.attach(script);
         if (accepted != null) {

@@ -51,9 +51,9 @@ record Account(
         var operand = rule.substring(1);
         return switch (rule.charAt(0)) {
             case '>' -> withHash(hash(operand));
-            case '#' -> withHash(checked(operand));
+            case '#' -> withHash(requireValidHash(operand));
             case '<' -> withoutHash(hash(operand));
-            case '!' -> withoutHash(checked(operand));
+            case '!' -> withoutHash(requireValidHash(operand));
             case '(' -> withSelector(operand, table, initial);
             default -> withWord(rule, table, initial);
         };
@@ -121,7 +121,7 @@ record Account(
         return new Account(isEnabled, takesAnyPassword, List.copyOf(next), skipsSanitizing, permissions, selectors);
     }
 
-    private static String checked(String hash) throws RuleException {
+    private static String requireValidHash(String hash) throws RuleException {
         if (!hash.matches("[0-9a-f]{64}")) {
             throw new RuleException(WRONG_HASH);
         }
@@ -138,12 +138,12 @@ record Account(
     }
 
     /// Whether somebody with this password can log in. Takes the same time for all wrong passwords.
-    boolean admits(Slice password) {
-        return password.length() <= Slice.TEXT_BYTES_MAX && admits(Users.text(password));
+    boolean acceptsPassword(Slice password) {
+        return password.length() <= Slice.TEXT_BYTES_MAX && acceptsPassword(Users.text(password));
     }
 
     /// @param password with one character for each byte
-    boolean admits(String password) {
+    boolean acceptsPassword(String password) {
         var given = hash(password).getBytes(StandardCharsets.US_ASCII);
         boolean matches = takesAnyPassword;
         for (var hash : hashes) {

@@ -31,7 +31,7 @@ public final class AclFile {
             }
             var words = List.of(line.split("\\s+"));
             if (words.size() < 2 || !words.getFirst().equals("user")) {
-                throw wrong((i + 1) + ": should start with user keyword, followed by the username");
+                throw error((i + 1) + ": should start with user keyword, followed by the username");
             }
             users.add(words.subList(1, words.size()));
         }
@@ -39,7 +39,7 @@ public final class AclFile {
     }
 
     /// An error that says why the file cannot be used.
-    CommandException wrong(String reason) {
+    CommandException error(String reason) {
         return CommandException.error(path + ":" + reason
                 + ". WARNING: ACL errors detected, no change to the previously active ACL rules was performed");
     }

@@ -129,13 +129,13 @@ public final class AclUser implements Authorization.UserWithRules {
                 return null;
             }
             var other = selector.denial(command, call, database, positions, matcher);
-            denial = other == null || other.tellsMoreThan(denial) ? other : denial;
+            denial = other == null || other.takesPrecedenceOver(denial) ? other : denial;
         }
         return denial;
     }
 
     /// Whether the user may subscribe to a channel or to a pattern.
-    public boolean mayListen(Slice name, boolean isPattern) {
+    public boolean maySubscribe(Slice name, boolean isPattern) {
         var now = account;
         var matcher = PatternMatcher.begin();
         return now.permissions().channels().allow(name, isPattern, matcher)

@@ -43,7 +43,7 @@ public final class AuditLog implements AutoCloseable {
     private final Clock clock;
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     private final HeapAccount heap = HeapBudget.LOGS.open(RecentEntries.BYTES_MAX);
-    private final AtomicLong lost = new AtomicLong();
+    private final AtomicLong droppedLines = new AtomicLong();
     private final @Nullable Thread thread;
 
     // Separate, so that a client without a login cannot hide what users were refused.
@@ -53,7 +53,7 @@ public final class AuditLog implements AutoCloseable {
     private final LogThrottle writeErrors = new LogThrottle(MonotonicClock.SYSTEM);
 
     /// Whether the file ends within a line. Used by the writing thread.
-    private boolean isTorn;
+    private boolean endsInPartialLine;
 
     /// An audit log that writes nothing.
     public AuditLog() {
@@ -127,7 +127,7 @@ public final class AuditLog implements AutoCloseable {
         if (throttle.tryAcquire(line.length())) {
             add(line);
         } else {
-            lost.incrementAndGet();
+            droppedLines.incrementAndGet();
         }
     }
 
@@ -135,7 +135,7 @@ public final class AuditLog implements AutoCloseable {
         if (heap.tryCharge(bytesOf(line))) {
             lines.add(line);
         } else {
-            lost.incrementAndGet();
+            droppedLines.incrementAndGet();
         }
     }
 
@@ -149,7 +149,7 @@ public final class AuditLog implements AutoCloseable {
                 heap.release(bytesOf(line));
                 writeLostCount(file);
                 if (!tryWrite(file, line)) {
-                    lost.incrementAndGet();
+                    droppedLines.incrementAndGet();
                 }
             }
             writeLostCount(file);
@@ -161,14 +161,14 @@ public final class AuditLog implements AutoCloseable {
     }
 
     private void writeLostCount(FileChannel file) {
-        long missing = lost.get();
+        long missing = droppedLines.get();
         if (missing > 0 && tryWrite(file, "{\"event\":\"lost\",\"lines\":" + missing + "}")) {
-            lost.addAndGet(-missing);
+            droppedLines.addAndGet(-missing);
         }
     }
 
     private boolean tryWrite(FileChannel file, String line) {
-        var bytes = StandardCharsets.UTF_8.encode((isTorn ? "\n" : "") + line + "\n");
+        var bytes = StandardCharsets.UTF_8.encode((endsInPartialLine ? "\n" : "") + line + "\n");
         try {
             while (bytes.hasRemaining()) {
                 file.write(bytes);
@@ -179,7 +179,7 @@ public final class AuditLog implements AutoCloseable {
             }
         }
         if (bytes.position() > 0) {
-            isTorn = bytes.get(bytes.position() - 1) != '\n';
+            endsInPartialLine = bytes.get(bytes.position() - 1) != '\n';
         }
         return !bytes.hasRemaining();
     }

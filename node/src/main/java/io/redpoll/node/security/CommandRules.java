@@ -96,10 +96,10 @@ final class CommandRules {
         if (category != null) {
             table.all().stream()
                     .filter(member -> member.categories().contains(category))
-                    .forEach(member -> change(member, allows, next, words));
+                    .forEach(member -> setAllowed(member, allows, next, words));
         } else if (command != null) {
-            change(command, allows, next, words);
-            command.subcommands().forEach(subcommand -> change(subcommand, allows, next, words));
+            setAllowed(command, allows, next, words);
+            command.subcommands().forEach(subcommand -> setAllowed(subcommand, allows, next, words));
         } else if (AbsentCommands.contains(name, table)) {
             Permissions.requireRoom(rules.size()); // the rule has no effect here, but is listed
         } else {
@@ -109,13 +109,13 @@ final class CommandRules {
             var others = rules.stream().filter(known -> known.text.contains("|") && !known.text.equals(added));
             Permissions.requireRoom((int) others.count());
         }
-        var list = listed((allows ? "+" : "-") + name);
+        var list = rulesWith((allows ? "+" : "-") + name);
         // The first rule is about all commands.
         boolean isAll = list.stream().allMatch(known -> known.text.startsWith("+"));
         return new CommandRules(isAll, next, Map.copyOf(words), list);
     }
 
-    private static void change(Command command, boolean allows, BitSet allowed, Map<Integer, List<String>> words) {
+    private static void setAllowed(Command command, boolean allows, BitSet allowed, Map<Integer, List<String>> words) {
         allowed.set(command.id(), allows);
         words.remove(command.id());
     }
@@ -158,7 +158,7 @@ final class CommandRules {
 
     /// Returns the list of rules with one more rule. The new rule replaces earlier rules for the same name and for its
     /// subcommands.
-    private List<Rule> listed(String rule) {
+    private List<Rule> rulesWith(String rule) {
         var name = rule.substring(1);
         var next = new ArrayList<Rule>();
         for (var earlier : rules) {

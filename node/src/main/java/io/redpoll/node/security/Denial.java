@@ -39,7 +39,7 @@ public record Denial(Reason reason, String object, int position) {
     }
 
     /// Whether this refusal, from another selector, is more important than the given one.
-    boolean tellsMoreThan(Denial other) {
+    boolean takesPrecedenceOver(Denial other) {
         int order = reason.compareTo(other.reason);
         return order > 0 || (order == 0 && position > other.position);
     }
@@ -51,7 +51,7 @@ public record Denial(Reason reason, String object, int position) {
         return CommandException.ofLatin(
                 switch (context) {
                     case LUA -> "ERR ACL failure in script: " + text(user);
-                    case EXEC -> CHANGED + sinceChange();
+                    case EXEC -> CHANGED + textForChangedRules();
                     default -> "NOPERM " + text(user);
                 });
     }
@@ -65,7 +65,7 @@ public record Denial(Reason reason, String object, int position) {
         };
     }
 
-    private String sinceChange() {
+    private String textForChangedRules() {
         return switch (reason) {
             case KEY -> "no permission to touch the specified keys";
             case CHANNEL -> "no permission to access one of the channels used as arguments";

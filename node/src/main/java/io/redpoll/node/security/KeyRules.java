@@ -47,7 +47,7 @@ final class KeyRules {
         if (allowsAll || access == KeyAccess.NAMES) {
             return true;
         }
-        boolean reads = access.tellsData();
+        boolean reads = access.readsData();
         boolean writes = access.changesData();
         for (var rule : rules) {
             if (matcher.matches(rule.pattern, key) && (rule.reads || !reads) && (rule.writes || !writes)) {

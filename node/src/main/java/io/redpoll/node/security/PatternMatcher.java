@@ -31,7 +31,7 @@ final class PatternMatcher {
 
     private final Slice view = new Slice();
     private MemorySegment memory = Arena.ofAuto().allocate(256);
-    private @Nullable Call movable;
+    private @Nullable Call offloadableCall;
     private long work;
     private long workMax;
 
@@ -40,7 +40,7 @@ final class PatternMatcher {
     /// Begins a check that stays on this thread.
     static PatternMatcher begin() {
         var matcher = OF_THREAD.get();
-        matcher.movable = null;
+        matcher.offloadableCall = null;
         matcher.work = 0;
         matcher.workMax = WORK_MAX;
         return matcher;
@@ -54,7 +54,7 @@ final class PatternMatcher {
             matcher.workMax = OFFLOADED_WORK_MAX;
         } else if (call.command().mayMoveToWorker() && !call.command().has(Flag.BLOCKING)) {
             // A worker thread does not apply the rules for subscribers and monitors, which follow this check.
-            matcher.movable = session.subscriptions().isSubscriber()
+            matcher.offloadableCall = session.subscriptions().isSubscriber()
                             || session.subscriptions().isMonitor()
                     ? null
                     : call;
@@ -80,9 +80,9 @@ final class PatternMatcher {
     /// Counts work that is about to be done; false if the check has reached its limit, so that it must deny.
     boolean trySpend(long more) {
         work += more;
-        var call = movable;
+        var call = offloadableCall;
         if (work > SLOW_WORK && call != null) {
-            movable = null;
+            offloadableCall = null;
             call.expect(Long.MAX_VALUE);
         }
         return !isExhausted();

@@ -105,7 +105,7 @@ public final class PeerRights {
         var words = lines.stream().map(line -> List.of(line.split(" ", -1))).toList();
         var accounts = users.accounts(words, table.get());
         var account = accounts.get(login.user().isEmpty() ? Users.DEFAULT : Users.latin(login.user()));
-        if (login.password().isEmpty() || account == null || !account.admits(Users.latin(login.password()))) {
+        if (login.password().isEmpty() || account == null || !account.acceptsPassword(Users.latin(login.password()))) {
             account = accounts.get(Users.DEFAULT);
             if (account == null || !account.isEnabled() || !account.takesAnyPassword()) {
                 return false;

@@ -52,8 +52,8 @@ public final class UserChanges {
     private final Users users;
     private final @Nullable AclFile file;
     private final Sessions sessions;
-    private final Function<AclUser, Collection<Session>> forbiddenListeners;
-    private final Runnable changed;
+    private final Function<AclUser, Collection<Session>> unauthorizedSubscribers;
+    private final Runnable onChange;
     private final Cluster cluster;
 
     private final Object fileLock = new Object();
@@ -62,7 +62,7 @@ public final class UserChanges {
             new AtomicReference<>(CompletableFuture.<@Nullable String>completedFuture(null));
 
     /// The cluster's users, as far as this node knows.
-    private volatile ClusterUsers agreed = ClusterUsers.getDefaultInstance();
+    private volatile ClusterUsers clusterUsers = ClusterUsers.getDefaultInstance();
 
     /// Null outside cluster mode.
     private volatile @Nullable ConfiguredUsers configured;
@@ -100,20 +100,20 @@ public final class UserChanges {
     }
 
     /// @param file null if `aclfile` is not set
-    /// @param forbiddenListeners finds the clients with subscriptions that their user does not allow
-    /// @param changed run after each change
+    /// @param unauthorizedSubscribers finds the clients with subscriptions that their user does not allow
+    /// @param onChange run after each change
     public UserChanges(
             Users users,
             @Nullable AclFile file,
             Sessions sessions,
-            Function<AclUser, Collection<Session>> forbiddenListeners,
-            Runnable changed,
+            Function<AclUser, Collection<Session>> unauthorizedSubscribers,
+            Runnable onChange,
             Cluster cluster) {
         this.users = users;
         this.file = file;
         this.sessions = sessions;
-        this.forbiddenListeners = forbiddenListeners;
-        this.changed = changed;
+        this.unauthorizedSubscribers = unauthorizedSubscribers;
+        this.onChange = onChange;
         this.cluster = cluster;
     }
 
@@ -124,8 +124,8 @@ public final class UserChanges {
             return;
         }
         var user = users.set(name, rules, table);
-        changed.run();
-        close(forbiddenListeners.apply(user), call.session());
+        onChange.run();
+        close(unauthorizedSubscribers.apply(user), call.session());
         call.reply().ok();
     }
 
@@ -141,7 +141,7 @@ public final class UserChanges {
         }
         var removed = users.remove(names);
         close(clientsOf(removed), call.session());
-        changed.run();
+        onChange.run();
         call.reply().integer(removed.size());
     }
 
@@ -161,7 +161,7 @@ public final class UserChanges {
                 }
                 checked = users.checkedLines(lines, table);
             } catch (CommandException e) {
-                throw from.wrong(" " + e.reason());
+                throw from.error(" " + e.reason());
             }
         }
         long fileBytes =
@@ -203,12 +203,12 @@ public final class UserChanges {
         if (!call.mayWait()) {
             throw CommandException.error("The users of a cluster cannot be changed in a transaction");
         }
-        PendingOutcome.await(call, users.bytes() + addedBytes, () -> inTurn(change), success);
+        PendingOutcome.await(call, users.bytes() + addedBytes, () -> runSerially(change), success);
     }
 
     /// Runs a change after the earlier ones of this node, because only one of several concurrent proposals can win.
     /// If the sentinels do not answer, the changes that wait fail, too.
-    private CompletableFuture<@Nullable String> inTurn(Supplier<CompletableFuture<@Nullable String>> change) {
+    private CompletableFuture<@Nullable String> runSerially(Supplier<CompletableFuture<@Nullable String>> change) {
         var outcome = new CompletableFuture<@Nullable String>();
         var previous = lastChange.getAndSet(outcome);
         // Another thread continues, because a long queue of refused changes would overflow the stack.
@@ -239,7 +239,7 @@ public final class UserChanges {
     /// the second `<password` would fail.
     CompletableFuture<@Nullable String> setInCluster(String name, List<String> rules, CommandTable table) {
         var digest = Account.hash(String.join("\0", rules));
-        return agree(table, 0, change -> {
+        return proposeWithRetry(table, 0, change -> {
             if (!digest.equals(change.getLastRulesOrDefault(name, ""))) {
                 change.addAllUsers(users.linesAfter(name, rules, table)).putLastRules(name, digest);
             }
@@ -250,7 +250,7 @@ public final class UserChanges {
     ///
     /// @param removed receives the number of users that were removed
     CompletableFuture<@Nullable String> removeInCluster(List<String> names, AtomicInteger removed, CommandTable table) {
-        return agree(table, 0, change -> {
+        return proposeWithRetry(table, 0, change -> {
             var known = names.stream().filter(name -> users.find(name) != null).collect(Collectors.toSet());
             removed.set(known.size());
             known.forEach(change::removeLastRules);
@@ -268,7 +268,7 @@ public final class UserChanges {
     }
 
     CompletableFuture<@Nullable String> loadInCluster(List<String> lines, CommandTable table) {
-        return agree(table, 0, change -> change.clearLastRules().addAllUsers(lines))
+        return proposeWithRetry(table, 0, change -> change.clearLastRules().addAllUsers(lines))
                 .whenComplete((refusal, failure) -> {
                     if (refusal == null && failure == null) {
                         configured(lines);
@@ -281,9 +281,9 @@ public final class UserChanges {
     /// @param derivation adds the users as they are after the change; none if nothing changes
     /// @return null on success, otherwise the reason
     /// @throws CommandException if the first derivation fails
-    private CompletableFuture<@Nullable String> agree(
+    private CompletableFuture<@Nullable String> proposeWithRetry(
             CommandTable table, int conflicts, Consumer<ChangeUsers.Builder> derivation) {
-        var before = agreed; // read first: if the users are newer than this version, the proposal is a conflict
+        var before = clusterUsers; // read first: if the users are newer than this version, the proposal is a conflict
         var change = ChangeUsers.newBuilder().setAfter(before.getVersion()).putAllLastRules(before.getLastRulesMap());
         before.getLastRulesMap().keySet().stream().filter(this::isEdited).forEach(change::removeLastRules);
         derivation.accept(change);
@@ -299,10 +299,10 @@ public final class UserChanges {
                 }
                 return CompletableFuture.<@Nullable String>completedFuture(null);
             }
-            if (agreed.getVersion() == before.getVersion() || conflicts == CONFLICTS_MAX) {
+            if (clusterUsers.getVersion() == before.getVersion() || conflicts == CONFLICTS_MAX) {
                 return CompletableFuture.<@Nullable String>completedFuture(reply.getReason());
             }
-            return withRefusal(() -> agree(table, conflicts + 1, derivation));
+            return withRefusal(() -> proposeWithRetry(table, conflicts + 1, derivation));
         });
     }
 
@@ -311,7 +311,7 @@ public final class UserChanges {
     public synchronized void start(ClusterUsers kept, ConfiguredUsers record, CommandTable table) {
         configured = record;
         if (kept.getVersion() == 0) {
-            take(kept, table);
+            applyClusterUsers(kept, table);
         } else {
             apply(kept, table); // their size was checked before they were saved
         }
@@ -328,7 +328,7 @@ public final class UserChanges {
         if (record == null || record.edited().isEmpty() || !cluster.isMember() || isPublishing.getAndSet(true)) {
             return;
         }
-        var ignored = agree(table, 0, change -> change.addAllUsers(linesWithout(Set.of())))
+        var ignored = proposeWithRetry(table, 0, change -> change.addAllUsers(linesWithout(Set.of())))
                 .whenComplete((refusal, failure) -> {
                     if (refusal != null) {
                         LOG.log(Level.WARNING, "The edited users hold only on this node: {0}", refusal);
@@ -343,20 +343,20 @@ public final class UserChanges {
     private synchronized void published(CommandTable table) {
         var record = configured;
         if (record != null && record.endEdits()) {
-            apply(agreed, table);
+            apply(clusterUsers, table);
         }
     }
 
     /// Applies the users that the cluster has agreed on, if they are newer than the present ones. Logs an error
     /// instead if they are invalid or too large.
-    public synchronized void take(ClusterUsers next, CommandTable table) {
+    public synchronized void applyClusterUsers(ClusterUsers next, CommandTable table) {
         var record = configured;
         if (next.getVersion() == 0) {
-            agreed = next; // this node is in no cluster with shared users: it keeps its own until it is
+            clusterUsers = next; // this node is in no cluster with shared users: it keeps its own until it is
             if (record != null) {
                 record.endEdits();
             }
-        } else if (next.getVersion() > agreed.getVersion()) {
+        } else if (next.getVersion() > clusterUsers.getVersion()) {
             try {
                 users.requireLoadable(next.getUsersList(), table);
             } catch (CommandException invalid) {
@@ -391,21 +391,23 @@ public final class UserChanges {
         var lines = record == null ? next.getUsersList() : record.withEdits(next.getUsersList());
         // A view, so that only the words of one line are in the heap at a time.
         replaceAll(Lists.transform(lines, line -> List.of(line.split(" "))), table, null);
-        agreed = next;
+        clusterUsers = next;
     }
 
     /// Closes the connections of removed users, and those that subscribe to a channel which is no longer allowed.
     private void replaceAll(List<List<String>> lines, CommandTable table, @Nullable Session caller) {
         var affected = users.replaceAll(lines, table);
-        changed.run();
+        onChange.run();
         for (var user : affected) {
-            close(users.find(user.name()) == user ? forbiddenListeners.apply(user) : clientsOf(Set.of(user)), caller);
+            close(
+                    users.find(user.name()) == user ? unauthorizedSubscribers.apply(user) : clientsOf(Set.of(user)),
+                    caller);
         }
     }
 
     /// Whether the cluster decides which users this node has.
     public boolean areShared() {
-        return agreed.getVersion() > 0;
+        return clusterUsers.getVersion() > 0;
     }
 
     private List<Session> clientsOf(Set<? extends User> owners) {

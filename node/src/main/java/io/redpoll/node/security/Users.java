@@ -143,7 +143,7 @@ public final class Users {
     public boolean defaultAdmits(List<String> passwords) {
         var user = defaultUser();
         return passwords.stream()
-                .allMatch(password -> !user.needsNoPassword() && user.account().admits(latin(password)));
+                .allMatch(password -> !user.needsNoPassword() && user.account().acceptsPassword(latin(password)));
     }
 
     /// Logs a client in.
@@ -152,7 +152,7 @@ public final class Users {
     public boolean login(Session session, Slice name, Slice password) {
         var user = name.length() > Slice.TEXT_BYTES_MAX ? null : findForLogin(text(name));
         // A password is also checked for unknown users, so that the time does not reveal whether the user exists.
-        boolean isRight = (user == null ? Account.NEW : user.account()).admits(password);
+        boolean isRight = (user == null ? Account.NEW : user.account()).acceptsPassword(password);
         if (user == null || !isRight) {
             var context = session.isQueueing() ? Authorization.Context.MULTI : Authorization.Context.TOPLEVEL;
             log.denied(new Denial(Denial.Reason.AUTH, "AUTH", 0), context, shortened(name), session);
@@ -184,7 +184,7 @@ public final class Users {
     /// @return the user
     /// @throws CommandException with the first rule that is not valid
     public synchronized AclUser set(String name, List<String> rules, CommandTable table) {
-        var account = after(name, rules, table);
+        var account = accountAfter(name, rules, table);
         var user = users.get(name);
         if (user == null) {
             user = new AclUser(name, log, account);
@@ -198,13 +198,18 @@ public final class Users {
     }
 
     /// Returns the account that a user would have after these rules. The user need not exist yet.
-    private Account after(String name, List<String> rules, CommandTable table) {
+    private Account accountAfter(String name, List<String> rules, CommandTable table) {
         requireName(name);
         var user = users.get(name);
         long presentBytes = user == null ? 0 : user.bytes();
         long bytesMax = presentBytes + Math.max(0, heap.bytesMax() - heap.usedBytes()) - AclUser.ownBytes(name);
         var account = with(
-                rules, user == null ? initial() : user.account(), initial(), table, bytesMax + INTERIM_BYTES, WORK_MAX);
+                rules,
+                user == null ? initialAccount() : user.account(),
+                initialAccount(),
+                table,
+                bytesMax + INTERIM_BYTES,
+                WORK_MAX);
         requireRoom(account.bytes(), bytesMax);
         return account;
     }
@@ -262,7 +267,7 @@ public final class Users {
         return account;
     }
 
-    private Account initial() {
+    private Account initialAccount() {
         return allowsAllChannels.getAsBoolean() ? Account.NEW_WITH_ALL_CHANNELS : Account.NEW;
     }
 
@@ -371,7 +376,7 @@ public final class Users {
         Map<String, Account> accounts = new TreeMap<>();
         for (var line : lines) {
             var name = line.getFirst();
-            if (accounts.put(name, accountOf(line, initial(), table, Long.MAX_VALUE)) != null) {
+            if (accounts.put(name, accountOf(line, initialAccount(), table, Long.MAX_VALUE)) != null) {
                 throw CommandException.error("Duplicate user '" + name + "' found");
             }
         }
@@ -399,7 +404,7 @@ public final class Users {
     synchronized List<String> linesAfter(String name, List<String> rules, CommandTable table) {
         Map<String, Account> accounts = new TreeMap<>();
         users.forEach((known, user) -> accounts.put(known, user.account()));
-        accounts.put(name, after(name, rules, table));
+        accounts.put(name, accountAfter(name, rules, table));
         return lines(accounts);
     }
 

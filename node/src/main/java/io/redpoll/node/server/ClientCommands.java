@@ -79,7 +79,7 @@ public final class ClientCommands implements Family {
     /// Replies with a line for each client, ordered by id.
     void clientList(Call call) {
         var filter = ClientFilter.toList(call, users, databases);
-        var listed = sessions.all().stream().filter(filter::means).sorted(Comparator.comparingLong(Session::id));
+        var listed = sessions.all().stream().filter(filter::matches).sorted(Comparator.comparingLong(Session::id));
         TextReply.send(
                 call,
                 text -> listed.forEach(
@@ -94,7 +94,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with OK. An empty name removes the present one.
     void clientSetname(Call call) {
-        call.session().setName(ClientNames.required(call.at(2)));
+        call.session().setName(ClientNames.requireValid(call.at(2)));
         call.reply().ok();
     }
 
@@ -121,9 +121,9 @@ public final class ClientCommands implements Family {
     /// Replies with OK.
     void clientSetinfo(Call call) {
         if (call.at(2).is("LIB-NAME")) {
-            call.session().setLibraryName(ClientNames.required(call.at(3), "lib-name"));
+            call.session().setLibraryName(ClientNames.requireValid(call.at(3), "lib-name"));
         } else if (call.at(2).is("LIB-VER")) {
-            call.session().setLibraryVersion(ClientNames.required(call.at(3), "lib-ver"));
+            call.session().setLibraryVersion(ClientNames.requireValid(call.at(3), "lib-ver"));
         } else {
             throw CommandException.error("Unrecognized option '" + call.at(2) + "'");
         }
@@ -153,7 +153,7 @@ public final class ClientCommands implements Family {
         var filter = ClientFilter.toKill(call, users, databases);
         int killed = 0;
         for (var session : sessions.all()) {
-            if (filter.means(session)) {
+            if (filter.matches(session)) {
                 kill(session, call.session());
                 killed++;
             }

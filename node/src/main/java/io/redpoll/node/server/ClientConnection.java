@@ -47,7 +47,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private static final Logger LOG = Logger.getLogger(ClientConnection.class.getName());
 
     /// How many requests are processed together: enough to overlap their cache misses.
-    private static final int BATCH = 64;
+    private static final int BATCH_REQUESTS_MAX = 64;
 
     /// How much of a request is parsed before its arguments are charged. A held-back one is complete.
     private static final int PARSED_BYTES_MAX = 128 * 1024;
@@ -74,17 +74,17 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     private static final int NAME_BYTES_LOGGED_MAX = 100;
 
-    private static final String PROTECTED =
+    private static final String PROTECTED_MODE_ERROR =
             "DENIED Only clients on the same machine are served in protected mode. To serve"
                     + " others, set a password with requirepass, choose addresses with bind, or set protected-mode no.";
 
-    private static final String TOO_MANY = "ERR max number of clients reached";
+    private static final String TOO_MANY_CLIENTS_ERROR = "ERR max number of clients reached";
 
     /// The requests of the current read. One object for each thread, because a thread completes one read before it
     /// begins the next.
     private static final ThreadLocal<Requests> REQUESTS = ThreadLocal.withInitial(Requests::new);
 
-    private final MonotonicClock time;
+    private final MonotonicClock clock;
     private final Channel channel;
 
     /// Late tasks must run here, too, although a channel that was handed over may have another event loop.
@@ -99,9 +99,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private final ReplyQueue replies;
     private final ClientOutput output;
     private final DeferredReplies deferred = DeferredReplies.ofCurrentLoop();
-    private final ClosedConnections closed;
+    private final ClosedConnections closedConnections;
 
-    private final boolean isPlain;
+    private final boolean isPlaintext;
     private final Runnable flush = this::flush;
     private final Runnable resumeNow = this::resumeNow;
     private final RequestBuffer input = new RequestBuffer();
@@ -111,7 +111,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     private long argumentHeapBytes;
     private long bytesReceived;
-    private boolean running;
+    private boolean isRunningRequests;
 
     /// Whether the rest of its requests waits until the event loop has served its other clients.
     private boolean hasYielded;
@@ -159,14 +159,14 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private @Nullable List<Runnable> postponed;
 
     private int postponedBytes;
-    private boolean counted;
-    private boolean isGone;
+    private boolean isAdmitted;
+    private boolean isReleased;
 
     /// Whether [#close()] was called.
     private volatile boolean isCloseRequested;
 
     // These tasks are queued only once, because they would pile up for all clients while the event loop is busy.
-    private volatile boolean isCareQueued;
+    private volatile boolean isLimitCheckQueued;
     private volatile boolean isCloseQueued;
 
     /// Whether the client came when there were too many, so that it stays only if it is another process of Redpoll.
@@ -179,30 +179,30 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private volatile boolean isHandedOver;
 
     /// @param user the user of the connection: the default one, unless a certificate has named another
-    /// @param closed shared by all connections of the channel's event loop
+    /// @param closedConnections shared by all connections of the channel's event loop
     @SuppressWarnings("ReferenceEquality") // there is one object for the default user
     ClientConnection(
             Channel channel,
             User user,
-            MonotonicClock time,
+            MonotonicClock clock,
             ServerLimits limits,
             Sessions sessions,
             ReplyGate gate,
             Runner runner,
-            ClosedConnections closed) {
-        this.time = time;
+            ClosedConnections closedConnections) {
+        this.clock = clock;
         this.channel = channel;
         this.loop = channel.eventLoop();
         this.limits = limits;
         this.sessions = sessions;
         this.gate = gate;
-        this.isPlain = channel.pipeline().get(SslHandler.class) == null;
-        this.replies = new ReplyQueue(channel, this::sentReplies);
+        this.isPlaintext = channel.pipeline().get(SslHandler.class) == null;
+        this.replies = new ReplyQueue(channel, this::onRepliesSent);
         this.runner = runner;
-        this.closed = closed;
+        this.closedConnections = closedConnections;
         this.session =
-                new Session(sessions.nextId(), this, new RespWriter(channel.alloc()), time.nowNs(), sessions.budget());
-        this.output = new ClientOutput(channel, session, time, limits, sessions, gate, replies);
+                new Session(sessions.nextId(), this, new RespWriter(channel.alloc()), clock.nowNs(), sessions.budget());
+        this.output = new ClientOutput(channel, session, clock, limits, sessions, gate, replies);
         session.login(user, user != limits.defaultUser() || user.needsNoPassword());
         this.reader = new RespReader(RespLimits.UNAUTHENTICATED);
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
@@ -220,17 +220,17 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     @Override
     public void channelActive(ChannelHandlerContext context) {
         if (limits.onlyLoopback() && !ClientAddress.isLoopback(channel)) {
-            reject(PROTECTED);
+            reject(PROTECTED_MODE_ERROR);
         } else if (sessions.count() < Math.min(limits.clientsMax(), ClientBudget.CONNECTIONS_MAX)
                 && sessions.budget().hasRoomForConnection()) {
             sessions.budget().charge(ClientBudget.SESSION_BYTES);
             sessions.add(session);
-            counted = true;
+            isAdmitted = true;
         } else {
             isSurplus = true;
             sessions.surplus().add(loop, () -> {
-                if (!session.isClosing() && !isGone) {
-                    reject(TOO_MANY);
+                if (!session.isClosing() && !isReleased) {
+                    reject(TOO_MANY_CLIENTS_ERROR);
                 }
             });
         }
@@ -243,31 +243,31 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         closeAfterReply();
     }
 
-    /// Whether [#care()] must check the client. Safe for any thread.
-    boolean needsCare() {
-        return isIdle() || outputBytes() > 0 || isUnreadForLong();
+    /// Whether [#checkLimits()] must check the client. Safe for any thread.
+    boolean needsLimitCheck() {
+        return isIdle() || outputBytes() > 0 || isReadAheadDue();
     }
 
-    /// Runs [#care()] on the event loop. Called by one other thread.
-    void careSoon() {
-        if (!isCareQueued) {
-            isCareQueued = true;
-            execute(this::care);
+    /// Runs [#checkLimits()] on the event loop. Called by one other thread.
+    void scheduleLimitCheck() {
+        if (!isLimitCheckQueued) {
+            isLimitCheckQueued = true;
+            execute(this::checkLimits);
         }
     }
 
     /// Closes the client if it has been idle for too long or has too many unread replies. Called once a second if
-    /// [#needsCare()].
-    void care() {
-        isCareQueued = false;
+    /// [#needsLimitCheck()].
+    void checkLimits() {
+        isLimitCheckQueued = false;
         if (postponed != null) {
             return;
         }
-        if (isHalfClosed && output.hasMoved()) {
-            progressNs = time.nowNs();
+        if (isHalfClosed && output.hasUnreadBytesChanged()) {
+            progressNs = clock.nowNs();
             session.info().markActive(progressNs);
         }
-        if (isUnreadForLong()) {
+        if (isReadAheadDue()) {
             readsAhead = true;
             channel.config().setAutoRead(true);
         }
@@ -279,16 +279,16 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
     }
 
-    private boolean isUnreadForLong() {
+    private boolean isReadAheadDue() {
         return !channel.config().isAutoRead()
                 && !isHalfClosed
                 && session.isWaiting()
                 && input.bytes() < READ_AHEAD_BYTES_MAX
-                && time.nowNs() - UNREAD_NS_MAX > (isBlocked() ? pausedNs : progressNs);
+                && clock.nowNs() - UNREAD_NS_MAX > (isBlocked() ? pausedNs : progressNs);
     }
 
     private boolean isIdle() {
-        if (isHalfClosed && time.nowNs() - progressNs > HALF_CLOSED_NS_MAX) {
+        if (isHalfClosed && clock.nowNs() - progressNs > HALF_CLOSED_NS_MAX) {
             return true;
         }
         long seconds = limits.idleSeconds();
@@ -296,12 +296,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 && !session.subscriptions().isSubscriber()
                 && !session.isReplica()
                 && !session.isWaiting()
-                && time.nowNs() - session.info().lastActiveNs() > TimeUnit.SECONDS.toNanos(seconds);
+                && clock.nowNs() - session.info().lastActiveNs() > TimeUnit.SECONDS.toNanos(seconds);
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        closed.releaseAll();
+        closedConnections.releaseAll();
         var received = (ByteBuf) message;
         if (postponed != null) {
             channel.config().setAutoRead(false);
@@ -321,7 +321,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (isSurplus
                 && !session.isClosing()
                 && (bytesReceived > readBytes || !SurplusConnections.isHandshake(received))) {
-            reject(TOO_MANY); // no limit applies to it, so it gets only one try
+            reject(TOO_MANY_CLIENTS_ERROR); // no limit applies to it, so it gets only one try
         }
         if (session.isClosing() || closesAfterCommand) {
             received.release();
@@ -330,24 +330,24 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         input.add(received);
         if (input.bytes() + queuedBytes() > limits.queryBytesMax()) {
             LOG.log(Level.WARNING, "Closing client that reached max query buffer length: {0}", this);
-            sessions.sentTooMuch();
+            sessions.countQueryLimitDisconnection();
             session.markClosing();
             close();
             return;
         }
         if (readsAhead) {
-            keepRequests();
+            keepPendingInput();
             channel.config().setAutoRead(input.bytes() < READ_AHEAD_BYTES_MAX);
         } else {
             runPending();
             progressNs = session.info().lastActiveNs();
         }
-        isTurnOpen = !isPlain;
+        isTurnOpen = !isPlaintext;
         if (input.get() != null || session.isQueueing() || session.isWaiting()) { // the last two keep a copy
             sessions.budget().buffersGrew(session, readBytes);
         }
         // The handler for TLS keeps the whole buffer of a read that ends within a record.
-        if (isPlain && channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads) {
+        if (isPlaintext && channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads) {
             reads.adapt(readBytes, reader.incompleteArgumentBytes());
         }
     }
@@ -383,16 +383,16 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Runs the complete requests in `input` and keeps the rest.
     private void runPending() {
         var buffer = input.get();
-        if (buffer == null || running) {
+        if (buffer == null || isRunningRequests) {
             return;
         }
         if (needsTask && !isInTask) {
-            keepRequests();
+            keepPendingInput();
             submitTask();
             return;
         }
         needsTask = false;
-        running = true;
+        isRunningRequests = true;
         if (session.reply().capacity() == 0) {
             session.reply().begin(deferred.lendBuffer(channel.alloc()));
         }
@@ -402,12 +402,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         long queueBefore = queueCapacity();
         try {
             runAll(buffer, requests);
-            countArguments();
+            chargeArguments();
         } finally {
-            running = false;
+            isRunningRequests = false;
             requests.shrink();
         }
-        keepRequests();
+        keepPendingInput();
         if (queueCapacity() > queueBefore) {
             sessions.budget().buffersGrew(session, queueCapacity() - queueBefore);
         }
@@ -418,7 +418,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void runAll(ByteBuf buffer, Requests requests) {
-        long nowNs = time.nowNs();
+        long nowNs = clock.nowNs();
         session.info().markActive(nowNs);
         if (!isTurnOpen) {
             turnBeganNs = nowNs;
@@ -430,7 +430,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             long end = buffer.memoryAddress() + buffer.writerIndex();
             long to = Math.min(end, from + reader.knownBytes() + PARSED_BYTES_MAX);
             requests.clear();
-            long next = reader.read(from, to, requests, session.isAuthenticated() ? BATCH : 1);
+            long next = reader.read(from, to, requests, session.isAuthenticated() ? BATCH_REQUESTS_MAX : 1);
             int complete = requests.count();
             if (complete > 0) {
                 int done = runner.run(session, requests);
@@ -456,17 +456,17 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 if (to == end) {
                     break;
                 }
-                countArguments();
+                chargeArguments();
                 continue;
             }
             if (session.reply().size() > output.replyBytesMax()) {
                 flush();
-                if (!replies.takesMore()) {
+                if (!replies.acceptsMore()) {
                     yieldTurn();
                     break;
                 }
             }
-            if (buffer.isReadable() && time.nowNs() - turnBeganNs > TURN_NS) {
+            if (buffer.isReadable() && clock.nowNs() - turnBeganNs > TURN_NS) {
                 yieldTurn();
             }
         }
@@ -508,7 +508,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void runTask(Runnable task) {
-        closed.releaseAll();
+        closedConnections.releaseAll();
         runOrPostpone(task);
     }
 
@@ -531,15 +531,15 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Charges the client for the heap memory that the arguments of an incomplete request use, because a request can
     /// have very many arguments.
-    private void countArguments() {
+    private void chargeArguments() {
         long bytes = reader.heldBytes();
         if (bytes != argumentHeapBytes) {
             try {
                 session.hold(bytes - argumentHeapBytes);
                 argumentHeapBytes = bytes;
-            } catch (CommandException tooMuch) {
+            } catch (CommandException overLimit) {
                 reader.forget();
-                session.reply().error(tooMuch.wire());
+                session.reply().error(overLimit.wire());
                 session.markClosing();
             }
         }
@@ -550,7 +550,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     /// The requests of a closing session are dropped, because they never run, and no limit applies to them.
-    private void keepRequests() {
+    private void keepPendingInput() {
         if (session.isClosing()) {
             input.release();
         } else {
@@ -578,7 +578,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             postponed.add(this::flushDeferred);
             return;
         }
-        if (isDeferred && !isGone) {
+        if (isDeferred && !isReleased) {
             isDeferred = false;
             runGuarded(flush);
         }
@@ -615,7 +615,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     private void flush() {
         if (session.isClosing()) {
-            leave();
+            unregister();
         } else if (output.collectIfBehind()) {
             return;
         }
@@ -624,20 +624,20 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
         output.sendReplies();
         if (session.isClosing()) {
-            finish();
+            closeIfAllSent();
         }
     }
 
     /// Removes the client from the list of clients before it can see the last reply, so that it does not find this
     /// connection there afterwards.
-    private void leave() {
+    private void unregister() {
         sessions.remove(session);
         session.disconnected();
     }
 
-    private void sentReplies() {
+    private void onRepliesSent() {
         if (postponed != null) {
-            postponed.add(this::sentReplies);
+            postponed.add(this::onRepliesSent);
             return;
         }
         if (isHandedOver) {
@@ -645,20 +645,20 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
         output.checkLimit();
         if (session.isClosing()) {
-            finish();
-        } else if (replies.takesMore()
+            closeIfAllSent();
+        } else if (replies.acceptsMore()
                 && (session.reply().size() > 0 || !channel.config().isAutoRead())) {
             yieldTurn();
         }
     }
 
-    private void finish() {
+    private void closeIfAllSent() {
         if (replies.isEmpty()) {
-            leave();
+            unregister();
             channel.writeAndFlush(channel.alloc().buffer(0))
                     .addListener(successor == null ? _ -> channel.close() : _ -> execute(this::detach));
         }
-        if (counted && channel.isActive() && outputBytes() > 0) {
+        if (isAdmitted && channel.isActive() && outputBytes() > 0) {
             sessions.add(session); // until it has read its replies, it counts towards all limits
         }
     }
@@ -672,7 +672,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void detach() {
-        if (!isGone && successor != null && channel.isActive() && !isCloseRequested) {
+        if (!isReleased && successor != null && channel.isActive() && !isCloseRequested) {
             isHandedOver = true;
             channel.pipeline().remove(this);
             release();
@@ -683,7 +683,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext context) {
-        if (replies.takesMore()) {
+        if (replies.acceptsMore()) {
             yieldTurn(); // with TLS, each flush of a large reply causes this event
         }
     }
@@ -701,15 +701,15 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         runGuarded(() -> {
             close();
             channel.unsafe().close(channel.voidPromise()); // the handler for TLS may keep unsent bytes for 3 s
-            if (!running) {
+            if (!isRunningRequests) {
                 runOrPostpone(this::release);
             }
         });
     }
 
     private void release() {
-        if (counted) {
-            counted = false;
+        if (isAdmitted) {
+            isAdmitted = false;
             if (SocketEviction.isEvicted(channel)) {
                 sessions.budget().countEviction();
             }
@@ -723,7 +723,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         session.disconnected();
         runner.closed(session);
         session.releaseHeap();
-        isGone = true;
+        isReleased = true;
         session.reply().release();
         replies.close();
         input.release();
@@ -755,28 +755,28 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void push(ByteBuf message) {
-        if (loop.inEventLoop() && !running) {
-            sendBehindReplies(message);
+        if (loop.inEventLoop() && !isRunningRequests) {
+            sendAfterReplies(message);
         } else {
-            execute(() -> sendBehindReplies(message));
+            execute(() -> sendAfterReplies(message));
         }
     }
 
     @Override
-    public void push(ByteBuf message, Runnable taken) {
+    public void push(ByteBuf message, Runnable onAccepted) {
         try {
-            loop.execute(() -> output.sendStream(message, taken));
+            loop.execute(() -> output.sendStream(message, onAccepted));
         } catch (RejectedExecutionException stopped) {
             message.release();
-            taken.run();
+            onAccepted.run();
         }
     }
 
-    private void sendBehindReplies(ByteBuf message) {
+    private void sendAfterReplies(ByteBuf message) {
         if (session.isReplica()) {
             message.release();
             close(); // the replica would mistake the message for a part of the stream
-        } else if (isGone || session.isClosing()) {
+        } else if (isReleased || session.isClosing()) {
             message.release(); // nothing follows the last reply
         } else if (!output.sendMessage(message)) {
             flush();
@@ -800,7 +800,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void resumeNow() {
-        closed.releaseAll();
+        closedConnections.releaseAll();
         if (postponed != null) {
             return; // the task that has handed off the loop resumes afterwards
         }
@@ -825,14 +825,14 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void continueRequests() {
-        if (isGone) {
+        if (isReleased) {
             session.reply().release(); // a command has replied after its client had disconnected
             return;
         }
-        if (running || session.isClosing()) {
+        if (isRunningRequests || session.isClosing()) {
             return;
         }
-        session.info().markActive(time.nowNs()); // a command may have waited for longer than `timeout`
+        session.info().markActive(clock.nowNs()); // a command may have waited for longer than `timeout`
         hasYielded = false;
         readsAhead = false;
         isTurnOpen = false;
@@ -855,7 +855,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Sends the replies of a client that has closed its half of the connection, and closes it after the last one.
     private void closeIfDone() {
-        boolean mayHaveMore = input.get() != null && !replies.takesMore(); // a flush may have made room only just now
+        boolean mayHaveMore = input.get() != null && !replies.acceptsMore(); // a flush may have made room only just now
         if (!session.isWaiting() && mayRunRequests() && postponed == null && !mayHaveMore) {
             session.markClosing();
         }
@@ -901,12 +901,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
         if (!isCloseRequested) {
             isCloseRequested = true;
-            closed.add(this);
+            closedConnections.add(this);
         } else if (!loop.inEventLoop()) {
             return; // each call would queue a task
         }
         channel.close();
-        if (loop.inEventLoop() && !running) {
+        if (loop.inEventLoop() && !isRunningRequests) {
             session.markClosing();
             // At once, because the command of another client may need this memory.
             input.release();
@@ -967,7 +967,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public boolean isEncrypted() {
-        return !isPlain;
+        return !isPlaintext;
     }
 
     @Override

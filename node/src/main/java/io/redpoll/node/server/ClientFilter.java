@@ -92,10 +92,10 @@ final class ClientFilter {
             if (word.equals("SKIPME")) {
                 skipsCaller = yesOrNo(options);
             } else if (word.equals("MAXAGE")) {
-                long seconds = positive(options.value(), "maxage");
+                long seconds = parsePositive(options.value(), "maxage");
                 criteria.put(word, session -> session.info().ageSeconds() >= seconds);
             } else if (word.equals("IDLE")) {
-                long seconds = positive(options.value(), "idle");
+                long seconds = parsePositive(options.value(), "idle");
                 criteria.put(word, session -> session.info().idleSeconds() >= seconds);
             } else if (word.startsWith(NOT)) {
                 criteria.put(
@@ -116,7 +116,7 @@ final class ClientFilter {
         return options.is("yes");
     }
 
-    private static long positive(Slice value, String what) {
+    private static long parsePositive(Slice value, String what) {
         if (!value.isLong()) {
             throw CommandException.error(what + " is not an integer or out of range");
         }
@@ -242,7 +242,7 @@ final class ClientFilter {
         return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
     }
 
-    boolean means(Session session) {
+    boolean matches(Session session) {
         if (skipsCaller && session == call.session()) {
             return false;
         }

@@ -53,7 +53,7 @@ final class ClientHelloQueue {
         long beganNs = System.nanoTime();
         long turnNs = Math.clamp(beganNs - scheduledAtNs, TURN_NS_MIN, TURN_NS_MAX);
         do {
-            waiting.remove().pass();
+            waiting.remove().forwardHeldBytes();
         } while (!waiting.isEmpty() && System.nanoTime() - beganNs < turnNs);
         schedule();
     }
@@ -85,7 +85,7 @@ final class ClientHelloQueue {
             received.release();
         }
 
-        void pass() {
+        void forwardHeldBytes() {
             var received = held;
             var to = context;
             if (received == null || to == null || !to.channel().isActive()) {

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 final class ClientLimitEnforcer {
     private static final long PERIOD_MS = 100;
     private static final long IDLE_PERIOD_MS = 1_000;
-    private static final long CARE_PERIOD_MS = 1_000;
+    private static final long CLIENT_CHECK_PERIOD_MS = 1_000;
 
     /// The node counts as idle if it receives no more than this many bytes in a period. Sentinels and monitoring tools
     /// send less.
@@ -19,7 +19,7 @@ final class ClientLimitEnforcer {
     private final TlsHandshakes handshakes;
     private final ScheduledExecutorService timer;
     private long periodMs = PERIOD_MS;
-    private long sinceCareMs;
+    private long sinceClientCheckMs;
     private long receivedBytes;
 
     /// @param timer has a single thread, which does all the work
@@ -30,34 +30,34 @@ final class ClientLimitEnforcer {
     }
 
     void start() {
-        scheduleLook();
+        scheduleNextRun();
     }
 
-    private void scheduleLook() {
-        timer.schedule(this::look, periodMs, TimeUnit.MILLISECONDS);
+    private void scheduleNextRun() {
+        timer.schedule(this::enforce, periodMs, TimeUnit.MILLISECONDS);
     }
 
-    private void look() {
+    private void enforce() {
         try {
             sessions.budget().enforce();
             handshakes.closeIfOverfull();
-            sinceCareMs += periodMs;
-            if (sinceCareMs >= CARE_PERIOD_MS) {
-                sinceCareMs = 0;
-                care();
+            sinceClientCheckMs += periodMs;
+            if (sinceClientCheckMs >= CLIENT_CHECK_PERIOD_MS) {
+                sinceClientCheckMs = 0;
+                checkLimits();
             }
             long received = sessions.bytesReceived();
             periodMs = received - receivedBytes > IDLE_BYTES_MAX ? PERIOD_MS : IDLE_PERIOD_MS;
             receivedBytes = received;
         } finally {
-            scheduleLook();
+            scheduleNextRun();
         }
     }
 
-    private void care() {
+    private void checkLimits() {
         for (var session : sessions.all()) {
-            if (session.connection() instanceof ClientConnection connection && connection.needsCare()) {
-                connection.careSoon();
+            if (session.connection() instanceof ClientConnection connection && connection.needsLimitCheck()) {
+                connection.scheduleLimitCheck();
             }
         }
     }

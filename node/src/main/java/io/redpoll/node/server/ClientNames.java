@@ -11,12 +11,12 @@ final class ClientNames {
     private ClientNames() {}
 
     /// @throws CommandException unless the name consists of printable ASCII characters without blanks
-    static Slice required(Slice name) {
-        return required(name, "Client names");
+    static Slice requireValid(Slice name) {
+        return requireValid(name, "Client names");
     }
 
-    /// Like [#required(Slice)], with a description for the error.
-    static Slice required(Slice text, String what) {
+    /// Like [#requireValid(Slice)], with a description for the error.
+    static Slice requireValid(Slice text, String what) {
         if (text.length() > BYTES_MAX) {
             throw CommandException.TEXT_TOO_LONG;
         }

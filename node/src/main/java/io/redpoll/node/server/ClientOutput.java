@@ -30,28 +30,28 @@ final class ClientOutput {
 
     private final Channel channel;
     private final Session session;
-    private final MonotonicClock time;
+    private final MonotonicClock clock;
     private final ServerLimits limits;
     private final Sessions sessions;
     private final ReplyGate gate;
     private final ReplyQueue replies;
     private final UnreadOutput unread = new UnreadOutput();
     private long bytesSent;
-    private long seenBytes;
+    private long lastUnreadBytes;
 
     private volatile boolean hasRefusedReply;
 
     ClientOutput(
             Channel channel,
             Session session,
-            MonotonicClock time,
+            MonotonicClock clock,
             ServerLimits limits,
             Sessions sessions,
             ReplyGate gate,
             ReplyQueue replies) {
         this.channel = channel;
         this.session = session;
-        this.time = time;
+        this.clock = clock;
         this.limits = limits;
         this.sessions = sessions;
         this.gate = gate;
@@ -63,7 +63,7 @@ final class ClientOutput {
     ///
     /// @return false if the replies are to be sent now
     boolean collectIfBehind() {
-        if (replies.takesMore() || session.reply().size() > replyBytesMax() || session.isReplica()) {
+        if (replies.acceptsMore() || session.reply().size() > replyBytesMax() || session.isReplica()) {
             return false;
         }
         checkLimit();
@@ -98,7 +98,7 @@ final class ClientOutput {
     ///
     /// @return false if the message was appended, so that the caller must flush the replies
     boolean sendMessage(ByteBuf message) {
-        if (!replies.takesMore() && message.readableBytes() < REPLY_BYTES_MAX) {
+        if (!replies.acceptsMore() && message.readableBytes() < REPLY_BYTES_MAX) {
             session.reply().append(message);
             return false;
         }
@@ -108,9 +108,9 @@ final class ClientOutput {
     }
 
     /// Sends a part of the replication stream, to which no limit of this class applies.
-    void sendStream(ByteBuf message, Runnable taken) {
+    void sendStream(ByteBuf message, Runnable onAccepted) {
         countSent(message);
-        channel.writeAndFlush(message).addListener(done -> taken.run());
+        channel.writeAndFlush(message).addListener(done -> onAccepted.run());
     }
 
     /// Sends replies, after those that are held.
@@ -146,14 +146,14 @@ final class ClientOutput {
     void checkLimit() {
         long bytes = session.isReplica() ? 0 : unreadBytes();
         if (bytes == 0) {
-            unread.nothing();
+            unread.reset();
             return;
         }
-        boolean isTooMuch = session.isAuthenticated()
-                ? unread.isTooMuch(
-                        bytes, limits.outputLimit(session.subscriptions().isSubscriber()), time.nowNs())
+        boolean isOverLimit = session.isAuthenticated()
+                ? unread.exceedsLimit(
+                        bytes, limits.outputLimit(session.subscriptions().isSubscriber()), clock.nowNs())
                 : bytes > UNAUTHENTICATED_UNREAD_BYTES_MAX;
-        if (isTooMuch && !session.isClosing()) {
+        if (isOverLimit && !session.isClosing()) {
             session.markClosing();
             closeForOutput(bytes);
         }
@@ -165,8 +165,8 @@ final class ClientOutput {
         long hardBytes =
                 limits.outputLimit(session.subscriptions().isSubscriber()).hardBytes();
         long unreadBytes = bytes() + bytes;
-        boolean isTooMuch = hardBytes > 0 && unreadBytes > hardBytes;
-        if (!isTooMuch && sessions.budget().takesReply(session, bytes)) {
+        boolean isOverLimit = hardBytes > 0 && unreadBytes > hardBytes;
+        if (!isOverLimit && sessions.budget().takesReply(session, bytes)) {
             return true;
         }
         if (channel.isOpen() && !hasRefusedReply) { // the command may continue, and check again
@@ -180,7 +180,7 @@ final class ClientOutput {
         LOG.log(Level.WARNING, "Closing {0}: {1} bytes of unread replies, more than its limit", new Object[] {
             session.connection(), Long.toString(bytes)
         });
-        sessions.leftTooMuchUnread();
+        sessions.countOutputLimitDisconnection();
         session.connection().close();
     }
 
@@ -194,15 +194,15 @@ final class ClientOutput {
     }
 
     /// Whether the number of unread bytes has changed since the last call.
-    boolean hasMoved() {
-        long before = seenBytes;
-        seenBytes = bytes();
-        return seenBytes != before;
+    boolean hasUnreadBytesChanged() {
+        long before = lastUnreadBytes;
+        lastUnreadBytes = bytes();
+        return lastUnreadBytes != before;
     }
 
     /// Whether more requests may run, although the client may not have read the last replies.
     boolean hasRoom() {
-        return replies.takesMore() || unreadBytes() < UNREAD_BYTES_MAX;
+        return replies.acceptsMore() || unreadBytes() < UNREAD_BYTES_MAX;
     }
 
     /// The bytes that were sent, but that the socket has not taken yet.

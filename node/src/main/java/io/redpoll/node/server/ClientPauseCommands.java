@@ -26,7 +26,7 @@ public final class ClientPauseCommands implements Family {
     private final ScheduledExecutorService timer;
 
     /// Whether a check for the end of the pause is scheduled.
-    private boolean isTimed;
+    private boolean isCheckScheduled;
 
     /// @param timer ends a pause when it times out
     public ClientPauseCommands(Pauses pauses, MonotonicClock clock, ScheduledExecutorService timer) {
@@ -58,23 +58,23 @@ public final class ClientPauseCommands implements Family {
         }
         long ms = call.timeoutMsAt(2);
         pauses.pauseClients(ms, all, clock.nowNs());
-        lapseIn(ms);
+        scheduleEndCheck(ms);
         call.reply().ok();
     }
 
     /// Schedules a check for the end of the pause, unless one is already scheduled. One timer task serves all pauses.
-    private synchronized void lapseIn(long ms) {
-        if (!isTimed) {
-            isTimed = true;
-            timer.schedule(this::lapse, Math.min(ms, CHECK_MS), TimeUnit.MILLISECONDS);
+    private synchronized void scheduleEndCheck(long ms) {
+        if (!isCheckScheduled) {
+            isCheckScheduled = true;
+            timer.schedule(this::checkPauseEnd, Math.min(ms, CHECK_MS), TimeUnit.MILLISECONDS);
         }
     }
 
-    private synchronized void lapse() {
-        isTimed = false;
+    private synchronized void checkPauseEnd() {
+        isCheckScheduled = false;
         long leftMs = pauses.endClientPauseIfDue(clock.nowNs());
         if (leftMs > 0) {
-            lapseIn(leftMs);
+            scheduleEndCheck(leftMs);
         }
     }
 

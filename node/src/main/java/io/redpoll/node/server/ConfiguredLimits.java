@@ -20,7 +20,8 @@ public final class ConfiguredLimits implements ServerLimits {
     /// File descriptors that clients cannot take: for libraries, data files, and connections between nodes.
     private static final int DESCRIPTORS_RESERVED = 400;
 
-    private final int clientsPossible = Math.clamp(FileDescriptors.MAX - DESCRIPTORS_RESERVED, 1, Integer.MAX_VALUE);
+    private final int clientsMaxByDescriptors =
+            Math.clamp(FileDescriptors.MAX - DESCRIPTORS_RESERVED, 1, Integer.MAX_VALUE);
     private volatile ServerConfig server;
 
     private final KeyspaceConfig keyspace;
@@ -31,17 +32,17 @@ public final class ConfiguredLimits implements ServerLimits {
         this.keyspace = keyspace;
         this.users = users;
         server = config.follow(ServerConfig::of, this::change);
-        if (server.clientsMax() > clientsPossible) {
+        if (server.clientsMax() > clientsMaxByDescriptors) {
             LOG.log(
                     Level.WARNING,
                     "maxclients has been reduced from {0} to {1}, because the process may open only {2} files. If you need"
                             + " more clients, increase 'ulimit -n'",
                     new Object[] {
                         Integer.toString(server.clientsMax()),
-                        Integer.toString(clientsPossible),
+                        Integer.toString(clientsMaxByDescriptors),
                         Long.toString(FileDescriptors.MAX)
                     });
-            server = ServerConfig.reduceClients(config, clientsPossible);
+            server = ServerConfig.reduceClients(config, clientsMaxByDescriptors);
         }
         logHeapLimit(server);
     }
@@ -56,11 +57,11 @@ public final class ConfiguredLimits implements ServerLimits {
     }
 
     private void change(ServerConfig changed) throws ConfigException {
-        if (changed.clientsMax() > clientsPossible) {
+        if (changed.clientsMax() > clientsMaxByDescriptors) {
             throw new ConfigException(
                     "maxclients",
                     "The operating system is not able to handle the specified number of clients, try with "
-                            + clientsPossible);
+                            + clientsMaxByDescriptors);
         }
         if (changed.clientsMax() != server.clientsMax()) {
             logHeapLimit(changed);
@@ -112,7 +113,7 @@ public final class ConfiguredLimits implements ServerLimits {
 
     @Override
     public long clientBuffersMax() {
-        return ClientBudget.Limits.buffersBeside(keyspace.maxmemoryBytes());
+        return ClientBudget.Limits.buffersMaxGivenData(keyspace.maxmemoryBytes());
     }
 
     @Override

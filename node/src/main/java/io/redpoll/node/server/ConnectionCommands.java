@@ -28,14 +28,14 @@ public final class ConnectionCommands implements Family {
     private static final Slice DEFAULT_USER = Slice.of(Users.DEFAULT);
 
     private final Users users;
-    private final Consumer<Session> atReset;
-    private final HelloInfo greeting;
+    private final Consumer<Session> onReset;
+    private final HelloInfo helloInfo;
 
-    /// @param atReset resets further state of the session for RESET
-    public ConnectionCommands(Users users, Consumer<Session> atReset, HelloInfo greeting) {
+    /// @param onReset resets further state of the session for RESET
+    public ConnectionCommands(Users users, Consumer<Session> onReset, HelloInfo helloInfo) {
         this.users = users;
-        this.atReset = atReset;
-        this.greeting = greeting;
+        this.onReset = onReset;
+        this.helloInfo = helloInfo;
     }
 
     @Override
@@ -101,7 +101,7 @@ public final class ConnectionCommands implements Family {
     /// Replies with RESET, in RESP2.
     void reset(Call call) {
         call.control().discard(call.session());
-        atReset.accept(call.session());
+        onReset.accept(call.session());
         call.session().reset(users.defaultUser());
         call.reply().simple("RESET");
     }
@@ -158,7 +158,7 @@ public final class ConnectionCommands implements Family {
                 options.value();
                 options.value();
             } else if (options.is("SETNAME") && options.has(1)) {
-                name = ClientNames.required(options.value());
+                name = ClientNames.requireValid(options.value());
             } else {
                 throw CommandException.error("Syntax error in HELLO option '" + options.current() + "'");
             }
@@ -173,7 +173,7 @@ public final class ConnectionCommands implements Family {
             session.setName(name);
         }
         call.reply().protocol(protocol);
-        replyGreeting(call, greeting.role());
+        replyHelloInfo(call, helloInfo.role());
     }
 
     private static int protocol(Slice version) {
@@ -186,20 +186,20 @@ public final class ConnectionCommands implements Family {
         return (int) version.toLong();
     }
 
-    private void replyGreeting(Call call, @Nullable String role) {
+    private void replyHelloInfo(Call call, @Nullable String role) {
         var reply = call.reply();
-        var zone = greeting.availabilityZone();
+        var zone = helloInfo.availabilityZone();
         reply.map(6 + (role == null ? 0 : 1) + (zone.isEmpty() ? 0 : 1));
         reply.bulk("server");
-        reply.bulk(greeting.dialect().server());
+        reply.bulk(helloInfo.dialect().server());
         reply.bulk("version");
-        reply.bulk(greeting.dialect().version());
+        reply.bulk(helloInfo.dialect().version());
         reply.bulk("proto");
         reply.integer(reply.protocol());
         reply.bulk("id");
         reply.integer(call.session().id());
         reply.bulk("mode");
-        reply.bulk(greeting.mode());
+        reply.bulk(helloInfo.mode());
         if (role != null) {
             reply.bulk("role");
             reply.bulk(role);

@@ -29,12 +29,12 @@ final class HandoffEventLoop extends SingleThreadIoEventLoop {
     private final ExecutorService standby = Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("loop-standby").daemon().factory());
 
-    private final Semaphore returned = new Semaphore(0);
+    private final Semaphore loopReturned = new Semaphore(0);
     private volatile boolean isHandedOff;
     private volatile @Nullable Thread standbyThread;
 
     /// Used by the standby thread only.
-    private boolean isWantedBack;
+    private boolean isReturnRequested;
 
     private HandoffEventLoop(IoEventLoopGroup parent, Executor executor, IoHandlerFactory transport) {
         super(parent, executor, transport);
@@ -70,21 +70,21 @@ final class HandoffEventLoop extends SingleThreadIoEventLoop {
 
     private void runOnStandby() {
         standbyThread = Thread.currentThread();
-        isWantedBack = false;
+        isReturnRequested = false;
         try {
-            while (!isWantedBack) {
+            while (!isReturnRequested) {
                 runIo();
                 runAllTasks(TASKS_NS_MAX);
             }
         } finally {
-            returned.release();
+            loopReturned.release();
         }
     }
 
     /// Waits until the standby thread has ended its turn. The caller must hold no lock.
     void takeBack() {
-        execute(() -> isWantedBack = true);
-        returned.acquireUninterruptibly();
+        execute(() -> isReturnRequested = true);
+        loopReturned.acquireUninterruptibly();
         isHandedOff = false;
     }
 }

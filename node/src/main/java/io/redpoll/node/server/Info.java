@@ -49,10 +49,10 @@ public final class Info {
             wanted.add(Ascii.toLowerCase(name));
         }
         boolean all = wanted.contains("all") || wanted.contains("everything");
-        boolean usual = names.isEmpty() || wanted.contains("default");
+        boolean defaults = names.isEmpty() || wanted.contains("default");
         var lines = new InfoLines(output);
         for (var section : sections) {
-            if (all || (usual && section.isDefault()) || wanted.contains(Ascii.toLowerCase(section.title()))) {
+            if (all || (defaults && section.isDefault()) || wanted.contains(Ascii.toLowerCase(section.title()))) {
                 section.write(lines.title(section.title()));
             }
         }

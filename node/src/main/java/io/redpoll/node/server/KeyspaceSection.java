@@ -22,12 +22,12 @@ public final class KeyspaceSection implements InfoSection {
         for (int db = 0; db < keyspace.databases(); db++) {
             long keys = keyspace.size(db);
             if (keys > 0) {
-                long timed = keyspace.timedHashes(db);
+                long keysWithExpiry = keyspace.timedHashes(db);
                 // Old monitoring tools do not understand the last field, which Redis has since 7.4.
                 to.line(
                         "db" + db,
                         "keys=" + keys + ",expires=" + keyspace.volatileKeys(db) + ",avg_ttl=0"
-                                + (timed > 0 ? ",subexpiry=" + timed : ""));
+                                + (keysWithExpiry > 0 ? ",subexpiry=" + keysWithExpiry : ""));
             }
         }
     }

@@ -78,7 +78,7 @@ final class Listeners implements AutoCloseable {
 
     /// @param addresses in the format of `bind`
     /// @param port 0 for none
-    record Place(List<String> addresses, int port) {}
+    record Binding(List<String> addresses, int port) {}
 
     private final EventLoopGroup acceptor;
     private final EventLoopGroup loops;
@@ -86,7 +86,7 @@ final class Listeners implements AutoCloseable {
     private final String portDirective;
     private final Consumer<Channel> accept;
     private List<Channel> listening = new ArrayList<>();
-    private Place place = new Place(List.of(), 0);
+    private Binding binding = new Binding(List.of(), 0);
     private String unixSocket = "";
     private boolean isRetrying;
 
@@ -110,8 +110,8 @@ final class Listeners implements AutoCloseable {
     /// Begins to accept clients.
     ///
     /// @throws IOException if an address cannot be bound, unless a leading hyphen marks it as optional
-    synchronized void listen(Place at, int backlog) throws IOException {
-        place = at;
+    synchronized void listen(Binding at, int backlog) throws IOException {
+        binding = at;
         listening.addAll(bindAll(at, backlog));
     }
 
@@ -125,8 +125,8 @@ final class Listeners implements AutoCloseable {
     }
 
     /// The configured addresses and port.
-    synchronized Place place() {
-        return place;
+    synchronized Binding binding() {
+        return binding;
     }
 
     synchronized boolean isListening() {
@@ -136,17 +136,17 @@ final class Listeners implements AutoCloseable {
     /// Changes the port or the addresses. Connected clients stay connected.
     ///
     /// @throws ConfigException if the new ones cannot be bound; the old ones then remain in use
-    synchronized void move(Place to, int backlog) throws ConfigException {
-        if (to.equals(place)) {
+    synchronized void move(Binding to, int backlog) throws ConfigException {
+        if (to.equals(binding)) {
             return;
         }
-        if (to.addresses().size() > Math.max(ADDRESSES_MAX, place.addresses().size())) {
+        if (to.addresses().size() > Math.max(ADDRESSES_MAX, binding.addresses().size())) {
             throw new ConfigException("bind", "Too many bind addresses specified.");
         }
         var former = listening.stream()
                 .filter(channel -> channel.localAddress() instanceof InetSocketAddress)
                 .toList();
-        boolean samePort = to.port() == place.port();
+        boolean samePort = to.port() == binding.port();
         if (samePort) {
             // The old sockets are closed first, because a specific address and the wildcard address cannot be bound to
             // the same port at the same time.
@@ -158,7 +158,7 @@ final class Listeners implements AutoCloseable {
             former.forEach(channel -> channel.close().awaitUninterruptibly());
             listening.removeAll(former);
             listening.addAll(added);
-            place = to;
+            binding = to;
         } catch (IOException e) {
             if (samePort) {
                 listenAgain(backlog);
@@ -172,7 +172,7 @@ final class Listeners implements AutoCloseable {
 
     private void listenAgain(int backlog) throws ConfigException {
         try {
-            listening.addAll(bindAll(place, backlog));
+            listening.addAll(bindAll(binding, backlog));
         } catch (IOException e) {
             LOG.log(Level.SEVERE, "Cannot listen on the former address, retrying every second: {0}", e.getMessage());
             retryLater(backlog);
@@ -187,13 +187,13 @@ final class Listeners implements AutoCloseable {
         }
     }
 
-    /// Takes the port back from another process that has bound it during a [#move(Place, int)].
+    /// Takes the port back from another process that has bound it during a [#move(Binding, int)].
     private synchronized void retry(int backlog) {
         boolean isNeeded = isRetrying && port() == 0;
         isRetrying = false;
         try {
             if (isNeeded) {
-                listening.addAll(bindAll(place, backlog));
+                listening.addAll(bindAll(binding, backlog));
             }
         } catch (IOException stillInUse) {
             retryLater(backlog);
@@ -201,7 +201,7 @@ final class Listeners implements AutoCloseable {
     }
 
     /// Binds all addresses, or none.
-    private List<Channel> bindAll(Place at, int backlog) throws IOException {
+    private List<Channel> bindAll(Binding at, int backlog) throws IOException {
         if (at.port() == 0) {
             return new ArrayList<>();
         }
@@ -372,7 +372,7 @@ final class Listeners implements AutoCloseable {
     synchronized void describe(String type, List<String> into) {
         int port = port();
         if (port != 0) {
-            into.add("name=" + type + ",bind=" + String.join(",bind=", place.addresses) + ",port=" + port);
+            into.add("name=" + type + ",bind=" + String.join(",bind=", binding.addresses) + ",port=" + port);
         }
         if (!unixSocket.isEmpty()) {
             into.add("name=unix,bind=" + unixSocket);

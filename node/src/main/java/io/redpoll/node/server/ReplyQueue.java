@@ -34,7 +34,7 @@ final class ReplyQueue implements ReplyGate.Waiter {
 
     /// @param condition the condition that must be met before the bytes are sent; null for none
     private record Reply(ReplyGate.@Nullable Condition condition, ByteBuf bytes) {
-        boolean mayLeave() {
+        boolean isSendable() {
             return condition == null || condition.isMet();
         }
     }
@@ -42,7 +42,7 @@ final class ReplyQueue implements ReplyGate.Waiter {
     private final Channel channel;
     private final EventLoop loop;
     private final SocketWriter socket;
-    private final Runnable sent;
+    private final Runnable onSent;
     private final Queue<Reply> waiting = new ArrayDeque<>();
 
     /// The size of the buffers in `waiting`. Changed by the event loop only.
@@ -51,19 +51,19 @@ final class ReplyQueue implements ReplyGate.Waiter {
     /// The rest of the large buffers: their unused and their sent parts. Changed by the event loop only.
     private final AtomicLong spareBytes = new AtomicLong();
 
-    private boolean isPieceLeaving;
+    private boolean isSendingPiece;
 
     /// The condition with which this queue is registered as the waiter; null if there is none.
     private ReplyGate.@Nullable Condition awaited;
 
     private boolean isClosed;
 
-    /// @param sent called after each attempt to send replies that had to wait
-    ReplyQueue(Channel channel, Runnable sent) {
+    /// @param onSent called after each attempt to send replies that had to wait
+    ReplyQueue(Channel channel, Runnable onSent) {
         this.channel = channel;
         this.loop = channel.eventLoop();
         this.socket = new SocketWriter(channel);
-        this.sent = sent;
+        this.onSent = onSent;
     }
 
     boolean isEmpty() {
@@ -71,7 +71,7 @@ final class ReplyQueue implements ReplyGate.Waiter {
     }
 
     /// Whether the client reads fast enough for more replies.
-    boolean takesMore() {
+    boolean acceptsMore() {
         return waitingBytes.get() < WAITING_BYTES_MAX && waiting.size() < WAITING_REPLIES_MAX && channel.isWritable();
     }
 
@@ -99,9 +99,9 @@ final class ReplyQueue implements ReplyGate.Waiter {
             socket.write(bytes);
             return;
         }
-        waitingBytes.addAndGet(held(bytes));
+        waitingBytes.addAndGet(countedBytes(bytes));
         if (isLarge(bytes)) {
-            spareBytes.addAndGet(bytes.capacity() - held(bytes));
+            spareBytes.addAndGet(bytes.capacity() - countedBytes(bytes));
         }
         waiting.add(new Reply(condition, bytes));
         sendWaiting();
@@ -112,32 +112,32 @@ final class ReplyQueue implements ReplyGate.Waiter {
     }
 
     /// The memory that a buffer counts for: its capacity or, if it is large, only the part that is not sent yet.
-    private static int held(ByteBuf bytes) {
+    private static int countedBytes(ByteBuf bytes) {
         return isLarge(bytes) ? bytes.readableBytes() : bytes.capacity();
     }
 
-    private void goOn() {
+    private void continueSending() {
         sendWaiting();
-        sent.run();
+        onSent.run();
     }
 
     private void sendWaiting() {
-        boolean any = false;
-        for (var next = waiting.peek(); next != null && !isPieceLeaving && next.mayLeave(); next = waiting.peek()) {
-            any = true;
+        boolean hasSent = false;
+        for (var next = waiting.peek(); next != null && !isSendingPiece && next.isSendable(); next = waiting.peek()) {
+            hasSent = true;
             if (isLarge(next.bytes())) {
                 sendPiece(next.bytes());
             } else {
                 waiting.remove();
-                waitingBytes.addAndGet(-held(next.bytes()));
+                waitingBytes.addAndGet(-countedBytes(next.bytes()));
                 socket.enqueue(next.bytes());
             }
         }
-        if (any) {
+        if (hasSent) {
             channel.flush();
         }
         var held = waiting.peek();
-        if (held != null && held.condition() != null && !isPieceLeaving && awaited == null) {
+        if (held != null && held.condition() != null && !isSendingPiece && awaited == null) {
             awaited = held.condition();
             held.condition().whenMet(this);
         }
@@ -155,7 +155,7 @@ final class ReplyQueue implements ReplyGate.Waiter {
 
     private void release() {
         awaited = null;
-        goOn();
+        continueSending();
     }
 
     /// Sends the next piece of the first reply.
@@ -164,13 +164,13 @@ final class ReplyQueue implements ReplyGate.Waiter {
         var piece = bytes.readRetainedSlice(length);
         waitingBytes.addAndGet(-length);
         spareBytes.addAndGet(length);
-        isPieceLeaving = true;
+        isSendingPiece = true;
         boolean isLast = !bytes.isReadable();
         if (isLast) {
             waiting.remove();
         }
         channel.write(piece).addListener(done -> {
-            isPieceLeaving = false;
+            isSendingPiece = false;
             if (isLast && !done.isSuccess()) {
                 bytes.release(); // the client may have been closed for this memory
             } else if (isLast) {
@@ -180,7 +180,7 @@ final class ReplyQueue implements ReplyGate.Waiter {
             if (!isClosed) {
                 // Use schedule() instead of execute(), because the event loop runs all immediate tasks before it reads
                 // from its clients again.
-                loop.schedule(this::goOn, 1, TimeUnit.NANOSECONDS);
+                loop.schedule(this::continueSending, 1, TimeUnit.NANOSECONDS);
             }
         });
     }

@@ -117,8 +117,8 @@ public final class RespServer implements AutoCloseable {
     /// @param tlsPort 0 for none
     /// @throws IOException if an address cannot be bound, unless a leading hyphen marks it as optional
     public void listen(List<String> addresses, int port, int tlsPort, int backlog) throws IOException {
-        listeners.listen(new Listeners.Place(addresses, port), backlog);
-        tlsListeners.listen(new Listeners.Place(addresses, tlsPort), backlog);
+        listeners.listen(new Listeners.Binding(addresses, port), backlog);
+        tlsListeners.listen(new Listeners.Binding(addresses, tlsPort), backlog);
     }
 
     /// Begins to accept clients from outside the nodes' network: [io.redpoll.node.session.Connection#isExternal()] is
@@ -129,8 +129,8 @@ public final class RespServer implements AutoCloseable {
     /// @param tlsPort 0 for none
     /// @throws IOException if an address cannot be bound, unless a leading hyphen marks it as optional
     public void listenExternal(List<String> addresses, int port, int tlsPort, int backlog) throws IOException {
-        externalListeners.listen(new Listeners.Place(addresses, port), backlog);
-        externalTlsListeners.listen(new Listeners.Place(addresses, tlsPort), backlog);
+        externalListeners.listen(new Listeners.Binding(addresses, port), backlog);
+        externalTlsListeners.listen(new Listeners.Binding(addresses, tlsPort), backlog);
     }
 
     /// Changes the port or the addresses. Connected clients stay connected.
@@ -141,12 +141,12 @@ public final class RespServer implements AutoCloseable {
         ports.put(listeners, to.port());
         ports.put(tlsListeners, to.tlsPort());
         for (var external : List.of(externalListeners, externalTlsListeners)) {
-            if (external.place().port() != 0) {
-                ports.put(external, external.place().port());
+            if (external.binding().port() != 0) {
+                ports.put(external, external.binding().port());
             }
         }
         boolean needsTlsPort =
-                to.port() != 0 && to.port() == tlsListeners.place().port();
+                to.port() != 0 && to.port() == tlsListeners.binding().port();
         move(needsTlsPort ? ports.reversed() : ports, to);
     }
 
@@ -157,8 +157,8 @@ public final class RespServer implements AutoCloseable {
             return;
         }
         var first = ports.pollFirstEntry();
-        var before = first.getKey().place();
-        first.getKey().move(new Listeners.Place(to.bind(), first.getValue()), to.tcpBacklog());
+        var before = first.getKey().binding();
+        first.getKey().move(new Listeners.Binding(to.bind(), first.getValue()), to.tcpBacklog());
         try {
             move(ports, to);
         } catch (ConfigException e) {
@@ -173,17 +173,18 @@ public final class RespServer implements AutoCloseable {
         if (!isListening()) {
             throw ConfigRewrite.refusal("it would listen nowhere");
         }
-        var places = placesOf(next);
-        if (!places.equals(List.of(listeners.place(), tlsListeners.place())) && !places.equals(placesOf(started))) {
+        var bindings = bindingsOf(next);
+        if (!bindings.equals(List.of(listeners.binding(), tlsListeners.binding()))
+                && !bindings.equals(bindingsOf(started))) {
             throw new ConfigException("Rewriting config file: bind, port and tls-port have changed, and the next start"
                     + " would take only some of them from the file");
         }
     }
 
-    private static List<Listeners.Place> placesOf(ServerConfig config) {
+    private static List<Listeners.Binding> bindingsOf(ServerConfig config) {
         return List.of(
-                new Listeners.Place(config.bind(), config.port()),
-                new Listeners.Place(config.bind(), config.tlsPort()));
+                new Listeners.Binding(config.bind(), config.port()),
+                new Listeners.Binding(config.bind(), config.tlsPort()));
     }
 
     /// Whether clients can connect by TCP, TLS or the Unix socket.
@@ -193,7 +194,8 @@ public final class RespServer implements AutoCloseable {
 
     /// Whether the server listens on the ports that this configuration names.
     public boolean listensAt(ServerConfig config) {
-        return listeners.place().port() == config.port() && tlsListeners.place().port() == config.tlsPort();
+        return listeners.binding().port() == config.port()
+                && tlsListeners.binding().port() == config.tlsPort();
     }
 
     /// The addresses for clients of the internal network, in the format of INFO: `name=tcp,bind=*,port=6379`.

@@ -135,7 +135,7 @@ public final class ServerCommands implements Family {
     void shutdown(Call call) {
         var options = ShutdownOptions.of(call);
         if (!options.abort()) {
-            end(call, options);
+            beginShutdown(call, options);
         } else if (shutdown.abort()) {
             call.reply().ok();
         } else {
@@ -143,7 +143,7 @@ public final class ServerCommands implements Family {
         }
     }
 
-    private void end(Call call, ShutdownOptions options) {
+    private void beginShutdown(Call call, ShutdownOptions options) {
         var session = call.session();
         session.await(() -> {});
         shutdown.begin(

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// INFO server: version, operating system, process id, uptime and so on.
 public final class ServerSection implements InfoSection {
     private final Clock clock;
-    private final HelloInfo greeting;
+    private final HelloInfo helloInfo;
     private final String runId = String.format("%040x", new BigInteger(160, new SecureRandom()));
     private final IntSupplier port;
     private final Supplier<List<String>> listeners;
@@ -32,13 +32,13 @@ public final class ServerSection implements InfoSection {
     /// @param configFile null if there is none
     public ServerSection(
             Clock clock,
-            HelloInfo greeting,
+            HelloInfo helloInfo,
             IntSupplier port,
             Supplier<List<String>> listeners,
             String supervised,
             @Nullable Path configFile) {
         this.clock = clock;
-        this.greeting = greeting;
+        this.helloInfo = helloInfo;
         this.port = port;
         this.listeners = listeners;
         this.supervised = supervised;
@@ -54,7 +54,7 @@ public final class ServerSection implements InfoSection {
     public void write(InfoLines to) {
         long us = clock.nowUs();
         long upSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startedNs);
-        var dialect = greeting.dialect();
+        var dialect = helloInfo.dialect();
         to.line("redis_version", dialect.redisVersion());
         if (dialect == Dialect.VALKEY) {
             to.line("server_name", dialect.server()).line("valkey_version", dialect.version());
@@ -65,7 +65,7 @@ public final class ServerSection implements InfoSection {
                 .line("redis_git_sha1", "00000000")
                 .line("redis_git_dirty", 0)
                 .line("redis_build_id", "0")
-                .line("redis_mode", greeting.mode())
+                .line("redis_mode", helloInfo.mode())
                 .line("os", property("os.name") + " " + property("os.version") + " " + property("os.arch"))
                 .line("arch_bits", 64)
                 .line("monotonic_clock", "System.nanoTime")
@@ -88,10 +88,10 @@ public final class ServerSection implements InfoSection {
                         "config_file",
                         configFile == null ? "" : configFile.toAbsolutePath().toString())
                 .line("io_threads_active", 0)
-                .line("availability_zone", greeting.availabilityZone());
-        var places = listeners.get();
-        for (int i = 0; i < places.size(); i++) {
-            to.line("listener" + i, places.get(i));
+                .line("availability_zone", helloInfo.availabilityZone());
+        var bindings = listeners.get();
+        for (int i = 0; i < bindings.size(); i++) {
+            to.line("listener" + i, bindings.get(i));
         }
     }
 

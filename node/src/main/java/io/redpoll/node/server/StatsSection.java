@@ -25,8 +25,8 @@ public final class StatsSection implements InfoSection {
     private final AclLog aclLog;
     private final Channels channels;
     private final @Nullable Tracking tracking;
-    private final Supplier<Synchronizations> synchronizationsNow;
-    private final Supplier<Defragmenter.Statistics> defragNow;
+    private final Supplier<Synchronizations> currentSynchronizations;
+    private final Supplier<Defragmenter.Statistics> currentDefrag;
     private volatile Synchronizations synchronizationsBefore = new Synchronizations(0, 0, 0);
     private final Rate commands = new Rate();
     private final Rate input = new Rate();
@@ -58,19 +58,19 @@ public final class StatsSection implements InfoSection {
             AclLog aclLog,
             Channels channels,
             @Nullable Tracking tracking,
-            Supplier<Synchronizations> synchronizationsNow,
-            Supplier<Defragmenter.Statistics> defragNow) {
-        this.defragNow = defragNow;
+            Supplier<Synchronizations> currentSynchronizations,
+            Supplier<Defragmenter.Statistics> currentDefrag) {
+        this.currentDefrag = currentDefrag;
         this.counters = counters;
         this.sessions = sessions;
         this.aclLog = aclLog;
         this.channels = channels;
         this.tracking = tracking;
-        this.synchronizationsNow = synchronizationsNow;
+        this.currentSynchronizations = currentSynchronizations;
         counters.atReset(() -> {
             sessions.resetCounts();
             aclLog.resetCounts();
-            synchronizationsBefore = synchronizationsNow.get();
+            synchronizationsBefore = currentSynchronizations.get();
         });
     }
 
@@ -90,7 +90,7 @@ public final class StatsSection implements InfoSection {
 
     @Override
     public void write(InfoLines to) {
-        var now = synchronizationsNow.get();
+        var now = currentSynchronizations.get();
         var before = synchronizationsBefore;
         var synchronizations = new Synchronizations(
                 now.full() - before.full(), now.partial() - before.partial(), now.refused() - before.refused());
@@ -131,7 +131,7 @@ public final class StatsSection implements InfoSection {
         for (var name : NOTHING) {
             to.line(name, 0);
         }
-        var defrag = defragNow.get();
+        var defrag = currentDefrag.get();
         to.line("active_defrag_hits", defrag.moved())
                 .line("active_defrag_misses", defrag.stayed())
                 .line("active_defrag_key_hits", defrag.keysMoved())

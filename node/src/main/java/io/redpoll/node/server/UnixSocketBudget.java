@@ -78,11 +78,11 @@ final class UnixSocketBudget {
             release(duplicate);
             return false;
         }
-        channel.closeFuture().addListener(_ -> end(duplicate));
+        channel.closeFuture().addListener(_ -> onClosed(duplicate));
         return true;
     }
 
-    private synchronized void end(Socket duplicate) {
+    private synchronized void onClosed(Socket duplicate) {
         try {
             duplicate.shutdown(); // the client would not notice the end otherwise
         } catch (IOException alreadyClosed) {

@@ -10,7 +10,7 @@ final class UnreadOutput {
     private long aboveSoftSinceNs;
 
     /// Called when the client has read everything.
-    void nothing() {
+    void reset() {
         isAboveSoft = false;
     }
 
@@ -19,12 +19,12 @@ final class UnreadOutput {
     ///
     /// @param bytes the number of bytes that the client has not read
     /// @param nowNs the current time of the monotonic clock
-    boolean isTooMuch(long bytes, OutputLimits.Limit limit, long nowNs) {
+    boolean exceedsLimit(long bytes, OutputLimits.Limit limit, long nowNs) {
         if (limit.hardBytes() > 0 && bytes > limit.hardBytes()) {
             return true;
         }
         if (limit.softBytes() == 0 || bytes <= limit.softBytes()) {
-            nothing();
+            reset();
             return false;
         }
         if (!isAboveSoft) {

@@ -70,22 +70,22 @@ public final class UserAccounts implements AutoCloseable {
                 users,
                 file,
                 sessions,
-                user -> channels.withoutPermission(
-                        (session, name, isPattern) -> session.user() != user || user.mayListen(name, isPattern)),
-                this::note,
+                user -> channels.unauthorizedSubscribers(
+                        (session, name, isPattern) -> session.user() != user || user.maySubscribe(name, isPattern)),
+                this::storeInConfig,
                 cluster);
         config.follow(SecurityConfig::of, new PasswordChange(changes));
         // A `user` line with the former password would override `requirepass`.
         config.beforeRewrite(() -> {
             if (!AclConfig.of(config).users().isEmpty()) {
-                note();
+                storeInConfig();
             }
         });
         return changes;
     }
 
     /// Stores the current users in the configuration for CONFIG REWRITE, unless they are kept in `aclfile`.
-    private void note() {
+    private void storeInConfig() {
         if (file == null) {
             AclConfig.note(config, users.lines());
         }

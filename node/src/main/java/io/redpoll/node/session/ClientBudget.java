@@ -76,7 +76,7 @@ public final class ClientBudget {
     private static final long MACHINE_BYTES =
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
 
-    private static final long BUFFER_BYTES_LEAST = 256L << 20;
+    private static final long BUFFER_BYTES_MIN = 256L << 20;
     private static final ProcessMemoryLimit LIMIT = ProcessMemoryLimit.ofProcess();
 
     /// The limits for the memory of all clients together; read at each use.
@@ -98,20 +98,20 @@ public final class ClientBudget {
 
         /// The limit for buffer memory, in bytes.
         default long clientBuffersMax() {
-            return buffersBeside(0);
+            return buffersMaxGivenData(0);
         }
 
         /// The limit for buffer memory: half of the machine's memory that is not used for data, and at most the
         /// [MemoryCeiling]. In a container with a memory limit, it is all memory that is set aside for buffers.
         ///
         /// @param dataBytes `maxmemory`; 0 if it is not limited
-        static long buffersBeside(long dataBytes) {
+        static long buffersMaxGivenData(long dataBytes) {
             if (LIMIT.bytes() > 0) {
                 return LIMIT.bufferBytes();
             }
-            long ofMachine = Math.max(BUFFER_BYTES_LEAST, (MACHINE_BYTES - dataBytes) / 2);
+            long machineShare = Math.max(BUFFER_BYTES_MIN, (MACHINE_BYTES - dataBytes) / 2);
             long ceiling = MemoryCeiling.PROCESS.bytes();
-            return ceiling == 0 ? ofMachine : Math.min(ofMachine, ceiling);
+            return ceiling == 0 ? machineShare : Math.min(machineShare, ceiling);
         }
     }
 
@@ -128,10 +128,10 @@ public final class ClientBudget {
 
     /// Clients whose connections are being closed to make room. Their memory has not been freed yet.
     /// Each has the heap that it [held][Session#heldBytes()] at that time.
-    private final Map<Session, Long> leaving = new HashMap<>();
+    private final Map<Session, Long> closing = new HashMap<>();
 
     /// The sum of these values, which each message needs while the heap is short.
-    private long leavingHeldBytes;
+    private long closingHeldBytes;
 
     /// Connections, what they hold, and the messages in their mailboxes.
     private final HeapAccount heap = HeapBudget.CLIENTS.open();
@@ -145,12 +145,12 @@ public final class ClientBudget {
 
     /// The approximate bytes that a client holds, in the heap and in buffers. May be slightly out of date.
     public static long of(Session session) {
-        return withoutOutput(session)
+        return bytesWithoutOutput(session)
                 + session.reply().capacity()
                 + session.connection().outputCapacity();
     }
 
-    private static long withoutOutput(Session session) {
+    private static long bytesWithoutOutput(Session session) {
         var connection = session.connection();
         var transaction = session.transaction();
         var waiting = session.waiting();
@@ -164,11 +164,12 @@ public final class ClientBudget {
 
     /// The bytes of a client that count towards the limits. As in Redis, replicas do not count, unless they send more
     /// than a replica normally does.
-    private static long counted(Session session) {
+    private static long countedBytes(Session session) {
         if (!session.isReplica()) {
             return of(session);
         }
-        long bytes = withoutOutput(session) + Math.max(0, session.connection().outputCapacity() - STREAM_BYTES_MAX);
+        long bytes =
+                bytesWithoutOutput(session) + Math.max(0, session.connection().outputCapacity() - STREAM_BYTES_MAX);
         return bytes > REPLICA_BYTES_MAX ? bytes : 0;
     }
 
@@ -181,7 +182,7 @@ public final class ClientBudget {
         if (bytes > 0) {
             long max = limits.clientHeapMax();
             long excess = heap.usedBytes() + bytes - max;
-            if (!makeRoom(session, bytes, excess, ClientBudget::inHeap)
+            if (!makeRoom(session, bytes, excess, ClientBudget::heapBytes)
                     || heap.usedBytes() + bytes > max + max / 4
                     || !MeasuredHeap.allowsGrowth(heap.usedBytes() + bytes, bytes)) {
                 throw CommandException.CLIENT_HOLDS_TOO_MUCH;
@@ -191,7 +192,7 @@ public final class ClientBudget {
         return session.heldBytes() + bytes;
     }
 
-    private static long inHeap(Session session) {
+    private static long heapBytes(Session session) {
         return session.heldBytes() + session.queuedBytes();
     }
 
@@ -223,8 +224,8 @@ public final class ClientBudget {
     }
 
     private synchronized void makeRoomInHeap(long bytesMax) {
-        while (heap.usedBytes() > bytesMax + leavingHeldBytes) {
-            var largest = largest(ClientBudget::inHeap);
+        while (heap.usedBytes() > bytesMax + closingHeldBytes) {
+            var largest = largest(ClientBudget::heapBytes);
             if (largest == null) {
                 return;
             }
@@ -235,7 +236,7 @@ public final class ClientBudget {
     /// The client has disconnected.
     synchronized void forget(Session session) {
         heap.release(session.heldBytes());
-        leavingHeldBytes -= Objects.requireNonNullElse(leaving.remove(session), 0L);
+        closingHeldBytes -= Objects.requireNonNullElse(closing.remove(session), 0L);
     }
 
     /// Whether a client's reply may grow to the given size. May close other clients to make room. Safe for any thread.
@@ -251,11 +252,16 @@ public final class ClientBudget {
         }
         synchronized (this) {
             // Snapshots and replicas use buffers, too. No client is closed because of that memory.
-            long ofClients = Math.min(buffers - bytes, ofAll());
+            long clientBytes = Math.min(buffers - bytes, totalCountedBytes());
             return (bytes <= SHORT_REPLY_BYTES_MAX || MemoryCeiling.PROCESS.hasRoom(bytes - EMERGENCY_BYTES))
-                    && makeRoom(session, bytes, ofClients + bytes - buffersMax(ofClients), ClientBudget::counted)
+                    && makeRoom(
+                            session, bytes, clientBytes + bytes - buffersMax(clientBytes), ClientBudget::countedBytes)
                     && (!isConfigured
-                            || makeRoom(session, bytes, ofAll() + bytes - configured, ClientBudget::evictable));
+                            || makeRoom(
+                                    session,
+                                    bytes,
+                                    totalCountedBytes() + bytes - configured,
+                                    ClientBudget::evictableBytes));
         }
     }
 
@@ -269,8 +275,8 @@ public final class ClientBudget {
     private long buffersMax(long usedBytes) {
         var ceiling = MemoryCeiling.PROCESS;
         long max = limits.clientBuffersMax();
-        long least = Math.min(max, max / 8 + (long) SESSION_BYTES * sessions.size());
-        return Math.clamp(usedBytes + ceiling.unreservedBytes() - ceiling.bytes() / 16, least, max);
+        long min = Math.min(max, max / 8 + (long) SESSION_BYTES * sessions.size());
+        return Math.clamp(usedBytes + ceiling.unreservedBytes() - ceiling.bytes() / 16, min, max);
     }
 
     /// Notes that a connection keeps more bytes of requests or replies. May close any client, also this one.
@@ -279,7 +285,7 @@ public final class ClientBudget {
             uncheckedBytes.set(0);
             enforceBufferLimit();
         }
-        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES) && counted(session) > 8 * SESSION_BYTES) {
+        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES) && countedBytes(session) > 8 * SESSION_BYTES) {
             close(session);
         }
     }
@@ -289,13 +295,13 @@ public final class ClientBudget {
         return PlatformDependent.usedDirectMemory() + SwappedBuffer.usedBytes();
     }
 
-    private long ofAll() {
-        return sessions.values().stream().mapToLong(ClientBudget::counted).sum();
+    private long totalCountedBytes() {
+        return sessions.values().stream().mapToLong(ClientBudget::countedBytes).sum();
     }
 
     /// How much memory closing the client would free; 0 if `maxmemory-clients` does not apply to it.
-    private static long evictable(Session session) {
-        return session.options().isNoEvict() ? 0 : counted(session);
+    private static long evictableBytes(Session session) {
+        return session.options().isNoEvict() ? 0 : countedBytes(session);
     }
 
     /// Closes the clients that use the most memory, until `excess` bytes will be free.
@@ -306,10 +312,10 @@ public final class ClientBudget {
         if (excess <= 0) {
             return true;
         }
-        if (leaving.containsKey(session)) {
+        if (closing.containsKey(session)) {
             return false;
         }
-        long missing = excess - leaving.keySet().stream().mapToLong(held).sum();
+        long missing = excess - closing.keySet().stream().mapToLong(held).sum();
         while (missing > 0) {
             var largest = largest(held);
             if (largest == null || largest.bytes() <= held.applyAsLong(session) + wanted) {
@@ -347,7 +353,7 @@ public final class ClientBudget {
 
     private void enforceBufferLimit() {
         if (!hasRoom(0) || MemoryCeiling.PROCESS.isNear()) {
-            closeLargest(buffersMax(ofAll()), true);
+            closeLargest(buffersMax(totalCountedBytes()), true);
         }
         if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES)) {
             closeIfBuffersKeepTooMuch();
@@ -362,7 +368,7 @@ public final class ClientBudget {
     /// objects.
     private synchronized void closeIfHeapIsExhausted() {
         if (limits.pollHeapExhaustion()) {
-            holders(ClientBudget::counted)
+            holders(ClientBudget::countedBytes)
                     .sorted(BY_SIZE.reversed())
                     .limit(sessions.size() / 8)
                     .forEach(this::close);
@@ -372,7 +378,7 @@ public final class ClientBudget {
     /// One small buffer keeps a whole page in memory, so the clients can cause far more than they
     /// hold. Which of them do is not known.
     private synchronized void closeIfBuffersKeepTooMuch() {
-        var holders = holders(ClientBudget::counted)
+        var holders = holders(ClientBudget::countedBytes)
                 .filter(holder ->
                         holder.bytes() > SESSION_BYTES + holder.session().heldBytes())
                 .toList();
@@ -386,13 +392,13 @@ public final class ClientBudget {
 
     /// Closes the clients that use the most memory, until the total is within `bytesMax`. As in Redis, replicas
     /// normally do not count.
-    private synchronized void closeLargest(long bytesMax, boolean everybody) {
+    private synchronized void closeLargest(long bytesMax, boolean includesNoEvict) {
         long total = 0;
         var candidates = new ArrayList<Holder>();
         for (var session : sessions.values()) {
-            long bytes = counted(session);
+            long bytes = countedBytes(session);
             total += bytes;
-            if (bytes > 0 && (everybody || !session.options().isNoEvict())) {
+            if (bytes > 0 && (includesNoEvict || !session.options().isNoEvict())) {
                 candidates.add(new Holder(session, bytes));
             }
         }
@@ -424,8 +430,8 @@ public final class ClientBudget {
                 "Closing {0}: clients use too much memory (maxmemory-clients), and this one uses the most: {1} bytes",
                 new Object[] {session.connection(), Long.toString(holder.bytes())});
         long heldBytes = session.heldBytes();
-        if (leaving.putIfAbsent(session, heldBytes) == null) {
-            leavingHeldBytes += heldBytes;
+        if (closing.putIfAbsent(session, heldBytes) == null) {
+            closingHeldBytes += heldBytes;
         }
         countEviction();
         sessions.remove(session.id());

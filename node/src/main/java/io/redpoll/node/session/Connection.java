@@ -17,10 +17,10 @@ public interface Connection {
     /// Sends a message that is not a reply, after everything that was written before. Takes over the buffer.
     void push(ByteBuf message);
 
-    /// Like [#push(ByteBuf)], but does not wait for replies that are held back. Runs `taken` once the socket has
+    /// Like [#push(ByteBuf)], but does not wait for replies that are held back. Runs `onAccepted` once the socket has
     /// accepted the message or has failed, so that a sender of large data can apply back-pressure. Messages from
     /// one thread arrive in order.
-    void push(ByteBuf message, Runnable taken);
+    void push(ByteBuf message, Runnable onAccepted);
 
     /// Runs a task on the session's event loop, which is the only thread that may change the session.
     void execute(Runnable task);

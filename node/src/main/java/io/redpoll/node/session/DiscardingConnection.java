@@ -39,9 +39,9 @@ public class DiscardingConnection implements Connection {
     }
 
     @Override
-    public void push(ByteBuf message, Runnable taken) {
+    public void push(ByteBuf message, Runnable onAccepted) {
         push(message);
-        taken.run();
+        onAccepted.run();
     }
 
     @Override

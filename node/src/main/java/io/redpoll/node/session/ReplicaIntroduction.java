@@ -6,10 +6,10 @@ package io.redpoll.node.session;
 public final class ReplicaIntroduction {
     private volatile int port;
     private volatile String host = "";
-    private volatile boolean learnsIds;
+    private volatile boolean acceptsNewId;
     private volatile boolean wantsOffsetEarly;
     private volatile boolean isValkey9;
-    private volatile boolean onlyFile;
+    private volatile boolean wantsOnlySnapshot;
     private volatile boolean leavesOutKeys;
     private volatile boolean leavesOutFunctions;
 
@@ -32,8 +32,8 @@ public final class ReplicaIntroduction {
     }
 
     /// `capa psync2`: whether it accepts a new replication id when it resumes.
-    public boolean learnsIds() {
-        return learnsIds;
+    public boolean acceptsNewId() {
+        return acceptsNewId;
     }
 
     /// `capa early-offset`, which only Redpoll knows: whether it wants the reply FULLRESYNC at the moment of the
@@ -45,7 +45,7 @@ public final class ReplicaIntroduction {
     /// Notes a capability of `REPLCONF capa`. Unknown ones are ignored, as in Redis.
     public void capability(String name) {
         if (name.equalsIgnoreCase("psync2")) {
-            learnsIds = true;
+            acceptsNewId = true;
         } else if (name.equalsIgnoreCase("early-offset")) {
             wantsOffsetEarly = true;
         }
@@ -61,12 +61,12 @@ public final class ReplicaIntroduction {
     }
 
     /// `rdb-only`: whether it wants only a snapshot, without the changes that follow.
-    public boolean wantsOnlyFile() {
-        return onlyFile;
+    public boolean wantsOnlySnapshot() {
+        return wantsOnlySnapshot;
     }
 
-    public void wantsOnlyFile(boolean does) {
-        onlyFile = does;
+    public void wantsOnlySnapshot(boolean does) {
+        wantsOnlySnapshot = does;
     }
 
     /// `rdb-filter-only`: whether the keys are left out.

@@ -12,13 +12,13 @@ public final class Sessions {
 
     private final SurplusConnections surplus = new SurplusConnections();
 
-    private final Map<Long, Session> sessionOfId = new ConcurrentHashMap<>();
+    private final Map<Long, Session> sessionsById = new ConcurrentHashMap<>();
     private final AtomicLong lastId = new AtomicLong();
     private final ClientBudget budget;
     private volatile long receivedBefore;
     private final LongAdder rejected = new LongAdder();
-    private final LongAdder tooMuchUnread = new LongAdder();
-    private final LongAdder tooMuchSent = new LongAdder();
+    private final LongAdder outputLimitDisconnections = new LongAdder();
+    private final LongAdder queryLimitDisconnections = new LongAdder();
     private final LongAdder reads = new LongAdder();
     private final LongAdder writes = new LongAdder();
     private final LongAdder bytesReceived = new LongAdder();
@@ -29,7 +29,7 @@ public final class Sessions {
     }
 
     public Sessions(ClientBudget.Limits limits) {
-        budget = new ClientBudget(limits, sessionOfId);
+        budget = new ClientBudget(limits, sessionsById);
     }
 
     /// The budget that limits the memory of these clients.
@@ -43,11 +43,11 @@ public final class Sessions {
     }
 
     public void add(Session session) {
-        sessionOfId.put(session.id(), session);
+        sessionsById.put(session.id(), session);
     }
 
     public void remove(Session session) {
-        sessionOfId.remove(session.id());
+        sessionsById.remove(session.id());
     }
 
     /// Removes a client and closes it at once, from any thread.
@@ -61,11 +61,11 @@ public final class Sessions {
     }
 
     public @Nullable Session find(long id) {
-        return sessionOfId.get(id);
+        return sessionsById.get(id);
     }
 
     public int count() {
-        return sessionOfId.size();
+        return sessionsById.size();
     }
 
     /// Clients accepted since the start, or since [#resetCounts()].
@@ -83,21 +83,21 @@ public final class Sessions {
     }
 
     /// Counts a client that was closed by `client-output-buffer-limit`.
-    public void leftTooMuchUnread() {
-        tooMuchUnread.increment();
+    public void countOutputLimitDisconnection() {
+        outputLimitDisconnections.increment();
     }
 
     public long outputLimitDisconnections() {
-        return tooMuchUnread.sum();
+        return outputLimitDisconnections.sum();
     }
 
     /// Counts a client that was closed by `client-query-buffer-limit`.
-    public void sentTooMuch() {
-        tooMuchSent.increment();
+    public void countQueryLimitDisconnection() {
+        queryLimitDisconnections.increment();
     }
 
     public long queryLimitDisconnections() {
-        return tooMuchSent.sum();
+        return queryLimitDisconnections.sum();
     }
 
     /// Counts bytes that a client sent.
@@ -151,6 +151,6 @@ public final class Sessions {
 
     /// All clients, in no particular order. Clients that connect or disconnect meanwhile may be missing.
     public Collection<Session> all() {
-        return sessionOfId.values();
+        return sessionsById.values();
     }
 }

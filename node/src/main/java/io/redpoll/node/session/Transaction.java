@@ -260,7 +260,7 @@ public final class Transaction {
     }
 
     /// Whether a watched key was changed or has expired.
-    public boolean isOvertaken(long nowMs) {
+    public boolean hasWatchedKeyChanged(long nowMs) {
         return touched || watchedUntilMs <= nowMs || (original != null && original.touched);
     }
 

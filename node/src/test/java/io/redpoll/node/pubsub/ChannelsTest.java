@@ -32,7 +32,7 @@ class ChannelsTest {
         other.subscribe(goes);
         channels.subscribe(other.session, Kind.CHANNEL, goes);
 
-        channels.endElsewhere(slot -> slot == Slice.of("stays").slot());
+        channels.endSubscriptionsOfLostSlots(slot -> slot == Slice.of("stays").slot());
 
         assertEquals("*3\r\n$12\r\nsunsubscribe\r\n$4\r\ngoes\r\n:1\r\n", kept.heard.toString());
         assertEquals(">3\r\n$12\r\nsunsubscribe\r\n$4\r\ngoes\r\n:0\r\n", other.heard.toString());
@@ -84,7 +84,7 @@ class ChannelsTest {
             channels.subscribe(session, Kind.CHANNEL, Name.of(channel));
         }
 
-        channels.publishSoon(channel, Slice.of("key"));
+        channels.publishWithoutWaiting(channel, Slice.of("key"));
 
         assertNotSame(Thread.currentThread(), delivering.get());
     }
@@ -102,8 +102,8 @@ class ChannelsTest {
         channels.subscribe(session, Kind.SHARD_CHANNEL, Name.of(Slice.of("one")));
         channels.subscribe(session, Kind.SHARD_CHANNEL, Name.of(Slice.of("two")));
 
-        channels.endElsewhere(_ -> false);
-        channels.endElsewhere(_ -> false);
+        channels.endSubscriptionsOfLostSlots(_ -> false);
+        channels.endSubscriptionsOfLostSlots(_ -> false);
 
         assertEquals(1, tasks.size());
         tasks.getFirst().run();

@@ -70,7 +70,7 @@ class UserChangesTest {
                         .putAllLastRules(change.getLastRulesMap())
                         .build();
             }
-            changes.take(agreed, TABLE);
+            changes.applyClusterUsers(agreed, TABLE);
             return CompletableFuture.completedFuture(
                     ProposalReply.newBuilder().setAccepted(isCurrent).build());
         }
@@ -189,8 +189,8 @@ class UserChangesTest {
         var next =
                 ClusterUsers.newBuilder().setVersion(7).addUsers("b on no-rule").build();
         try (var log = new LogWatch()) {
-            member.changes.take(next, TABLE);
-            member.changes.take(next, TABLE);
+            member.changes.applyClusterUsers(next, TABLE);
+            member.changes.applyClusterUsers(next, TABLE);
 
             var lines = log.messages().stream().filter(line -> line.contains("version 7 of the cluster's users"));
             assertEquals(1, lines.count(), log.text());

@@ -192,11 +192,11 @@ class ClientConnectionTest {
 
         channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
         channel.runPendingTasks();
-        connection.care();
+        connection.checkLimits();
         assertTrue(channel.isOpen());
 
         elapsedNs += TimeUnit.SECONDS.toNanos(6);
-        connection.care();
+        connection.checkLimits();
         assertFalse(channel.isOpen());
     }
 
@@ -208,12 +208,12 @@ class ClientConnectionTest {
         var session = ran.getFirst();
         session.await(BLOCKED);
         channel.writeInbound(request());
-        connection.care();
+        connection.checkLimits();
         assertFalse(channel.config().isAutoRead());
 
         elapsedNs += TimeUnit.SECONDS.toNanos(6);
-        assertTrue(connection.needsCare());
-        connection.care();
+        assertTrue(connection.needsLimitCheck());
+        connection.checkLimits();
         channel.writeInbound(request());
         assertTrue(channel.config().isAutoRead());
         assertEquals(1, ran.size());
@@ -240,7 +240,7 @@ class ClientConnectionTest {
         wakeForSixSeconds(channel);
 
         channel.writeInbound(Unpooled.directBuffer().writeZero(8 << 20));
-        channel.pipeline().get(ClientConnection.class).care();
+        channel.pipeline().get(ClientConnection.class).checkLimits();
 
         assertFalse(channel.config().isAutoRead());
         assertTrue(channel.isOpen());
@@ -273,7 +273,7 @@ class ClientConnectionTest {
             ran.getFirst().wake();
             channel.runPendingTasks();
         }
-        channel.pipeline().get(ClientConnection.class).care();
+        channel.pipeline().get(ClientConnection.class).checkLimits();
         channel.runPendingTasks();
     }
 
@@ -286,11 +286,11 @@ class ClientConnectionTest {
         channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
         channel.runPendingTasks();
         channel.write(request());
-        connection.care();
+        connection.checkLimits();
 
         channel.flush();
         elapsedNs += TimeUnit.SECONDS.toNanos(6);
-        connection.care();
+        connection.checkLimits();
 
         assertTrue(channel.isOpen());
         channel.finishAndReleaseAll();
@@ -345,10 +345,10 @@ class ClientConnectionTest {
     void onlyAnIdleClientIsClosed() {
         var channel = connect(new Limits(1));
         elapsedNs += TimeUnit.SECONDS.toNanos(IDLE_SECONDS);
-        care(channel);
+        checkLimits(channel);
         assertTrue(channel.isOpen());
         elapsedNs += TimeUnit.SECONDS.toNanos(1);
-        care(channel);
+        checkLimits(channel);
         assertFalse(channel.isOpen());
     }
 
@@ -361,7 +361,7 @@ class ClientConnectionTest {
         elapsedNs += TimeUnit.SECONDS.toNanos(IDLE_SECONDS + 1);
         session.wake();
         channel.runPendingTasks();
-        care(channel);
+        checkLimits(channel);
         assertTrue(channel.isOpen());
     }
 
@@ -379,8 +379,8 @@ class ClientConnectionTest {
         assertFalse(channel.isOpen());
     }
 
-    private static void care(EmbeddedChannel channel) {
-        channel.pipeline().get(ClientConnection.class).care();
+    private static void checkLimits(EmbeddedChannel channel) {
+        channel.pipeline().get(ClientConnection.class).checkLimits();
         channel.runPendingTasks();
     }
 
@@ -444,7 +444,7 @@ class ClientConnectionTest {
                     runner,
                     closed);
             for (int i = 0; i < 100; i++) {
-                connection.careSoon();
+                connection.scheduleLimitCheck();
                 connection.closeAfterCommand();
             }
             int count = loop.pendingTasks();
