@@ -48,7 +48,7 @@ class CommandTableTest {
     }
 
     @Test
-    void aNeighbourOfANameIsNotFound() {
+    void nameWithOneWrongCharacterIsNotFound() {
         for (var command : table.commands()) {
             for (int i = 0; i < command.name.length(); i++) {
                 for (char other : new char[] {0, '\r', '@', '[', 'x', '_', 0x7f}) {

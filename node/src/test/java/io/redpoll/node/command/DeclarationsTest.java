@@ -31,7 +31,7 @@ class DeclarationsTest {
     private static final CommandTable TABLE = Families.table();
 
     @Test
-    void whatFollowsFromTheDeclarationsIsWhatWasAccepted() throws IOException {
+    void derivedPropertiesMatchTheGoldenFile() throws IOException {
         var now = TABLE.all().stream().map(DeclarationsTest::line).toList();
         var accepted = lines("/commands.txt");
         if (now.equals(accepted)) {
@@ -54,7 +54,7 @@ class DeclarationsTest {
     }
 
     @Test
-    void whatRedisKnowsIsAsInRedis() throws IOException {
+    void propertiesMatchRecordedRedis() throws IOException {
         var recorded = byName(lines("/redis-7.0/commands.txt"));
         var differences = new ArrayList<String>();
         for (var command : TABLE.all()) {
@@ -95,7 +95,7 @@ class DeclarationsTest {
     }
 
     @Test
-    void whatTheRecordedRedisLacksIsYounger() throws IOException {
+    void commandsMissingFromRecordedRedisAreNewer() throws IOException {
         var recorded = byName(lines("/redis-7.0/commands.txt"));
         for (var command : TABLE.all()) {
             assertTrue(

@@ -30,7 +30,7 @@ class LargeResultsTest {
     }
 
     @Test
-    void onlyAWriteThatDoesNotFitStopsResults() {
+    void resultsStopGrowingOnlyIfAWriteDoesNotFit() {
         results.begin();
         results.begin();
         results.awaitRoom(1 << 20);

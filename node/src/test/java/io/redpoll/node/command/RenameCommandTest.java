@@ -58,7 +58,7 @@ class RenameCommandTest {
     }
 
     @Test
-    void whatMakesNoSenseIsRefused() {
+    void unknownOrDuplicateNameIsRefused() {
         var unknown =
                 assertThrows(RuntimeException.class, () -> TestServers.start("--rename-command", "NONSENSE", "x"));
         assertTrue(String.valueOf(unknown.getMessage()).contains("No such command in rename-command"));

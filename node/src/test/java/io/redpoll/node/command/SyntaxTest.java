@@ -48,7 +48,7 @@ class SyntaxTest {
     }
 
     @Test
-    void keysFollow() {
+    void keyPositionsAreDerivedFromTheSyntax() {
         assertEquals(List.of(new Range(1, 0, 1)), keys("get key"));
         assertEquals(List.of(new Range(1, -1, 1)), keys("mget key [key ...]"));
         assertEquals(List.of(new Range(1, -1, 2)), keys("mset key value [key value ...]"));
@@ -69,7 +69,7 @@ class SyntaxTest {
     }
 
     @Test
-    void theShortFormOfKeysIsRediss() {
+    void firstKeyLastKeyAndStepMatchRedis() {
         assertShort("rename key newkey:key", 1, 2, 1);
         assertShort("mset key value [key value ...]", 1, -1, 2);
         assertShort("bitop AND|OR destkey:key key [key ...]", 2, -1, 1);
@@ -101,7 +101,7 @@ class SyntaxTest {
     }
 
     @Test
-    void aRepetitionOfWhatStandsBeforeIsOneArgument() {
+    void repeatedArgumentsBecomeOneMultipleArgument() {
         var pairs = new Syntax("mset key value [key value ...]").arguments();
         assertEquals(1, pairs.size());
         assertEquals(ArgumentType.BLOCK, pairs.getFirst().type());
@@ -115,7 +115,7 @@ class SyntaxTest {
     }
 
     @Test
-    void aWordBeforeARepetitionStandsOnce() {
+    void keywordBeforeARepetitionIsNotRepeated() {
         var weights = new Syntax("zunion numkeys key [key ...] [WEIGHTS weight [weight ...]]")
                 .arguments()
                 .get(2);
@@ -126,7 +126,7 @@ class SyntaxTest {
     }
 
     @Test
-    void everyTextIsASyntaxOrRefused() {
+    void anyTextIsParsedOrRefused() {
         for (long round = 1; round <= 1000; round++) {
             isASyntaxOrRefused(text(new SplittableRandom(Seed.of(round))));
         }
@@ -150,7 +150,7 @@ class SyntaxTest {
 
     /// In a call with the least number of arguments, and in longer ones, all keys are within the arguments.
     @Test
-    void keysLieWithinTheCall() {
+    void keyPositionsAreWithinTheArguments() {
         for (long round = 1; round <= 1000; round++) {
             var random = new SplittableRandom(Seed.of(round));
             keysLieWithin(text(random), random.nextInt(10));
@@ -184,7 +184,7 @@ class SyntaxTest {
     }
 
     @Test
-    void theHintIsWhatFollowsTheNameWithoutTypes() {
+    void hintOmitsTheNameAndTheTypes() {
         assertEquals("key [key ...] timeout", new Syntax("blpop key [key ...] timeout:double").hint());
     }
 

@@ -108,7 +108,7 @@ class CachingClientsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "BCAST", "BCAST PREFIX k1 PREFIX k2", "OPTOUT"})
-    void nothingThatIsKeptIsOld(String mode) throws Exception {
+    void noCachedValueStaysStale(String mode) throws Exception {
         try (var threads = Executors.newFixedThreadPool(4);
                 var first = new Keeper(mode);
                 var second = new Keeper(mode)) {
@@ -170,7 +170,7 @@ class CachingClientsTest {
     /// reply.
     @ParameterizedTest
     @ValueSource(strings = {"", "BCAST"})
-    void othersHearOfAChangeBeforeTheyAreAnsweredAgain(String mode) throws IOException {
+    void otherClientsGetTheInvalidationBeforeTheirNextReply(String mode) throws IOException {
         try (var tracker = new RespClient(TestServers.nodePort());
                 var writer = new RespClient(TestServers.nodePort())) {
             tracker.ask("HELLO 3");
@@ -187,7 +187,7 @@ class CachingClientsTest {
 
     @Test
     @SuppressWarnings("deprecation") // existing applications use it
-    void lettuceKeepsAndForgets() throws Exception {
+    void lettuceCachesAndInvalidates() throws Exception {
         var client = RedisClient.create(RedisURI.create("127.0.0.1", TestServers.nodePort()));
         try (var connection = client.connect();
                 var writer = new RespClient(TestServers.nodePort())) {

@@ -135,7 +135,7 @@ class ChannelsTest {
 
     /// Without an order, a map would compare each name with all others that have the same hash code.
     @Test
-    void namesOfOneHashCodeHaveAnOrder() {
+    void namesWithEqualHashCodesAreOrdered() {
         var one = Name.of(Slice.of("Aa"));
         var other = Name.of(Slice.of("BB"));
         assertEquals(one.hashCode(), other.hashCode());

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class NotificationsTest {
     @Test
-    void aKeyAndAnEventHaveAChannelEach() {
+    void keyspaceAndKeyeventChannelsAreSeparate() {
         transcript("""
                 > CONFIG SET notify-keyspace-events KEA
                 < +OK
@@ -73,7 +73,7 @@ class NotificationsTest {
     }
 
     @Test
-    void everyChangeOfAStringHasItsName() {
+    void everyChangeOfAStringHasItsEvent() {
         transcript("""
                 > CONFIG SET notify-keyspace-events EA
                 < +OK
@@ -140,7 +140,7 @@ class NotificationsTest {
     }
 
     @Test
-    void onlyTheChosenClassesAreTold() {
+    void onlyEnabledEventClassesArePublished() {
         transcript("""
                 > CONFIG SET notify-keyspace-events Exg
                 < +OK
@@ -180,7 +180,7 @@ class NotificationsTest {
     }
 
     @Test
-    void commandsOfATransactionAreToldInTheirOrder() {
+    void eventsOfATransactionArePublishedInOrder() {
         transcript("""
                 > CONFIG SET notify-keyspace-events EA
                 < +OK
@@ -205,7 +205,7 @@ class NotificationsTest {
     }
 
     @Test
-    void theClassesAreShownInOneOrder() {
+    void eventClassesAreShownInAFixedOrder() {
         transcript("""
                 > CONFIG SET notify-keyspace-events gKE
                 < +OK
@@ -227,7 +227,7 @@ class NotificationsTest {
     }
 
     @Test
-    void whatIsOverwrittenIsToldAsInRedis8() {
+    void overwriteEventsMatchRedis8() {
         transcriptOfOurs("""
                 > CONFIG SET notify-keyspace-events Eoc$
                 < +OK
@@ -246,7 +246,7 @@ class NotificationsTest {
     }
 
     @Test
-    void keysThatMakeRoomAreEvicted() {
+    void evictionPublishesAnEvent() {
         transcript("""
                 > CONFIG SET notify-keyspace-events Ee maxmemory-policy allkeys-lru
                 < +OK

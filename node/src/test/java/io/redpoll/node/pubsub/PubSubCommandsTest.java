@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class PubSubCommandsTest {
     @Test
-    void aSubscriberHearsWhatIsPublished() {
+    void subscriberReceivesPublishedMessages() {
         transcript("""
                 > PUBLISH c nobody
                 < :0
@@ -39,7 +39,7 @@ class PubSubCommandsTest {
     }
 
     @Test
-    void aPatternIsASubscriptionOfItsOwn() {
+    void patternIsASeparateSubscription() {
         transcript("""
                 s> PSUBSCRIBE new*
                 s< [$psubscribe, $new*, :1]
@@ -64,7 +64,7 @@ class PubSubCommandsTest {
     }
 
     @Test
-    void subscribingTwiceIsOnce() {
+    void subscribingTwiceCountsOnce() {
         transcript("""
                 s> SUBSCRIBE c c
                 s< [$subscribe, $c, :1]
@@ -76,7 +76,7 @@ class PubSubCommandsTest {
     }
 
     @Test
-    void pubsubTells() {
+    void pubsubReportsChannelsAndSubscribers() {
         transcript("""
                 > PUBSUB CHANNELS
                 < []
@@ -109,7 +109,7 @@ class PubSubCommandsTest {
     }
 
     @Test
-    void shardChannelsAreApart() {
+    void shardChannelsAreSeparateFromOtherChannels() {
         transcript("""
                 s> SSUBSCRIBE c
                 s< [$ssubscribe, $c, :1]
@@ -138,7 +138,7 @@ class PubSubCommandsTest {
     }
 
     @Test
-    void aSubscriberWhoLeavesIsForgotten() {
+    void disconnectedSubscriberIsRemoved() {
         transcript("""
                 s> SUBSCRIBE c
                 s< [$subscribe, $c, :1]
@@ -203,7 +203,7 @@ class PubSubCommandsTest {
     }
 
     @Test
-    void aSubscriberOfResp2MayDoLittle() throws IOException {
+    void resp2SubscriberMayRunOnlyAFewCommands() throws IOException {
         for (int port : TestServers.ports()) {
             try (var peer = new RespClient(port)) {
                 assertEquals("[$subscribe, $c, :1]", peer.ask("SUBSCRIBE c"));
@@ -225,7 +225,7 @@ class PubSubCommandsTest {
     }
 
     @Test
-    void aSubscriberOfResp3MayDoAll() throws IOException {
+    void resp3SubscriberMayRunAnyCommand() throws IOException {
         try (var peer = new RespClient(TestServers.nodePort())) {
             peer.ask("HELLO 3");
             peer.ask("SUBSCRIBE c");
@@ -252,7 +252,7 @@ class PubSubCommandsTest {
 
     @Test
     @Rotates
-    void whoDoesNotReadIsDisconnected() throws IOException {
+    void subscriberThatDoesNotReadIsDisconnected() throws IOException {
         try (var node = TestServers.start();
                 var subscriber = new RespClient(node.port());
                 var publisher = new RespClient(node.port())) {

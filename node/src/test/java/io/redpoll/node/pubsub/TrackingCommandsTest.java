@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class TrackingCommandsTest {
     @Test
-    void whoReadAKeyHearsOnceThatItChanged() {
+    void readerOfAKeyGetsOneInvalidation() {
         transcript("""
                 t> HELLO 3
                 t< [$server, …
@@ -115,7 +115,7 @@ class TrackingCommandsTest {
     }
 
     @Test
-    void whatAClientChangesItselfFollowsTheReply() {
+    void invalidationOfAnOwnChangeFollowsTheReply() {
         transcript("""
                 t> HELLO 3
                 t< [$server, …
@@ -153,7 +153,7 @@ class TrackingCommandsTest {
 
     /// Time does not advance in a transaction, so the key is read before it expires.
     @Test
-    void keysThatExpireOrAreFlushedAreTold() {
+    void expiredAndFlushedKeysAreInvalidated() {
         transcript("""
                 t> HELLO 3
                 t< [$server, …
@@ -184,7 +184,7 @@ class TrackingCommandsTest {
     }
 
     @Test
-    void broadcastTellsOfPrefixesWhateverWasRead() {
+    void broadcastInvalidatesUnreadKeysWithAPrefix() {
         transcript("""
                 t> HELLO 3
                 t< [$server, …
@@ -295,7 +295,7 @@ class TrackingCommandsTest {
     }
 
     @Test
-    void whatDoesNotGoTogetherIsRefused() {
+    void conflictingOptionsAreRefused() {
         transcript("""
                 > CLIENT TRACKING
                 < -ERR wrong number of arguments for 'client|tracking' command
@@ -343,7 +343,7 @@ class TrackingCommandsTest {
     }
 
     @Test
-    void aClientOfResp2HearsThroughAnother() throws IOException {
+    void resp2ClientGetsInvalidationsByRedirect() throws IOException {
         for (int port : TestServers.ports()) {
             try (var reader = new RespClient(port);
                     var listener = new RespClient(port);
@@ -371,7 +371,7 @@ class TrackingCommandsTest {
     }
 
     @Test
-    void aBrokenRedirectionIsTold() throws IOException {
+    void brokenRedirectIsReported() throws IOException {
         for (int port : TestServers.ports()) {
             try (var reader = new RespClient(port);
                     var writer = new RespClient(port)) {
@@ -421,7 +421,7 @@ class TrackingCommandsTest {
     }
 
     @Test
-    void theTableKeepsToItsLimitAndTells() throws IOException {
+    void keysEvictedFromTheFullTableAreInvalidated() throws IOException {
         for (int port : TestServers.ports()) {
             try (var reader = new RespClient(port);
                     var writer = new RespClient(port)) {

@@ -43,7 +43,7 @@ class TrackingTableTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void itHoldsWhatAMapWouldHoldAndLeaksNothing(long round) {
+    void tableBehavesLikeAMapAndLeaksNothing(long round) {
         long before = SLAB.usedExactly();
         var random = new SplittableRandom(Seed.of(round));
         for (long id = 0; id < 20; id++) {
@@ -80,7 +80,7 @@ class TrackingTableTest {
 
     /// A client may ask for many long names of keys that do not exist.
     @Test
-    void ofALongNameOnlyTheHashIsKept() {
+    void longKeyIsStoredAsItsHash() {
         long before = SLAB.usedExactly();
         connected.add(1L);
         table.add(slice("x".repeat(1 << 20)), 1);
@@ -94,7 +94,7 @@ class TrackingTableTest {
     }
 
     @Test
-    void clientsThatHaveGoneMakeRoomForOthers() {
+    void entriesOfDisconnectedClientsAreReused() {
         long before = SLAB.usedExactly();
         for (long id = 0; id < 100_000; id++) {
             connected.clear();

@@ -231,7 +231,7 @@ class AclCommandsTest {
     }
 
     @Test
-    void scriptsAskWhatTheirUserMayDo() throws IOException {
+    void scriptsCanCheckThePermissionsOfTheirUser() throws IOException {
         try (var node = TestServers.start();
                 var admin = new RespClient(node.port());
                 var user = new RespClient(node.port())) {
@@ -342,7 +342,7 @@ class AclCommandsTest {
     }
 
     @Test
-    void usersStandInTheConfiguration() throws IOException {
+    void usersAreReadFromTheConfiguration() throws IOException {
         try (var node = TestServers.start("--user", "default on nopass ~* &* +@all -flushdb", "--user", "b off");
                 var admin = new RespClient(node.port())) {
             assertTrue(admin.ask("FLUSHDB").startsWith("-NOPERM"));
@@ -378,7 +378,7 @@ class AclCommandsTest {
     }
 
     @Test
-    void theErrorTellsWhatIsNotAllowed() {
+    void errorNamesTheMissingPermission() {
         transcriptOfOurs("""
             > ACL SETUSER u reset on nopass +@all -set ~mine &mine
             < +OK
@@ -535,7 +535,7 @@ class AclCommandsTest {
     }
 
     @Test
-    void requirepassHoldsBesideLinesForOtherUsers() throws IOException {
+    void requirepassAppliesIfOnlyOtherUsersAreConfigured() throws IOException {
         try (var node = TestServers.start("--requirepass", "secret", "--user", "b off");
                 var client = new RespClient(node.port())) {
             assertTrue(client.ask("GET k").startsWith("-NOAUTH"));

@@ -33,7 +33,7 @@ class AuditLogTest {
             new Session(1, new DiscardingConnection("here"), new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0);
 
     @Test
-    void itHasLoginsRefusalsAndAdministrativeCommandsWithoutSecrets(@TempDir Path directory) throws IOException {
+    void logHasLoginsRefusalsAndAdministrativeCommandsWithoutSecrets(@TempDir Path directory) throws IOException {
         var file = directory.resolve("audit.json");
         try (var node = TestServers.start("--audit-log", file.toString());
                 var peer = new RespClient(node.port())) {

@@ -93,7 +93,7 @@ class UsersTest {
     /// Any rules are either refused with an error for the client, or result in a user whose description creates the
     /// same user again.
     @Test
-    void everyUserCanBeMadeAgainFromItsDescription() {
+    void everyUserCanBeRecreatedFromItsDescription() {
         long seed = Seed.get();
         var random = new SplittableRandom(seed);
         int made = 0;

@@ -29,7 +29,7 @@ class AcceptedSocketsTest {
     }
 
     @Test
-    void socketBeyondTheDescriptorsIsClosedButItsRetryGetsIn() {
+    void socketAboveTheDescriptorLimitIsClosedButItsRetryIsAccepted() {
         var sockets = new AcceptedSockets(300, HeapBudget.CLIENTS.open(), refusals::incrementAndGet);
         var acceptor = new EmbeddedChannel(sockets);
         var served = new ArrayList<Channel>();

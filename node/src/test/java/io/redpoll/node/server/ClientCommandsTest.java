@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class ClientCommandsTest {
     @Test
-    void names() {
+    void namesCanBeSetAndRead() {
         transcript("""
             > CLIENT GETNAME
             < $nil
@@ -50,7 +50,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void clientListChooses() {
+    void clientListAppliesFilters() {
         transcript("""
             > CLIENT SETNAME lister
             < +OK
@@ -74,7 +74,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void killRefusesWhatMakesNoSense() {
+    void killRefusesInvalidArguments() {
         transcript("""
             > CLIENT KILL 1.2.3.4:5
             < -ERR No such client
@@ -132,7 +132,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void unblockRefusesWhatMakesNoSense() {
+    void unblockRefusesInvalidArguments() {
         transcript("""
             > CLIENT UNBLOCK x
             < -ERR value is not an integer or out of range
@@ -173,7 +173,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void filtersChoose() {
+    void filtersSelectMatchingClients() {
         transcriptOfOurs("""
             > CLIENT SETNAME chooser
             < +OK
@@ -237,7 +237,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void theNumbersOfSeveralFiltersAddUp() throws IOException {
+    void idsOfRepeatedFiltersAreCombined() throws IOException {
         try (var node = TestServers.start();
                 var one = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
@@ -294,7 +294,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void switches() {
+    void optionsAcceptOnlyOnOrOff() {
         transcript("""
             > CLIENT NO-EVICT on
             < +OK
@@ -308,7 +308,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void youngerSwitches() {
+    void newerOptionsAcceptOnlyOnOrOff() {
         transcriptOfOurs("""
             > CLIENT NO-TOUCH on
             < +OK

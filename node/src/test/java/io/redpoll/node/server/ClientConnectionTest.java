@@ -168,7 +168,7 @@ class ClientConnectionTest {
     }
 
     @Test
-    void recordsOfOneReadShareATurn() throws NoSuchAlgorithmException {
+    void tlsRecordsOfOneReadShareATurn() throws NoSuchAlgorithmException {
         var engine = SSLContext.getDefault().createSSLEngine();
         engine.setUseClientMode(false);
         var channel = connect(ServerLimits.DEFAULT, new SslHandler(engine));
@@ -306,7 +306,7 @@ class ClientConnectionTest {
     }
 
     @Test
-    void replyForClientThatHasGoneIsReleased() {
+    void replyForDisconnectedClientIsReleased() {
         var channel = connect(new Limits(1));
         channel.pipeline().fireChannelRead(request());
         var session = ran.getFirst();

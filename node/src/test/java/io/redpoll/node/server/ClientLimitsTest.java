@@ -109,7 +109,7 @@ class ClientLimitsTest {
     }
 
     @Test
-    void thePolygonsOfAnotherServerMayHaveMoreVertices(@TempDir Path directory) throws IOException {
+    void polygonsFromAnotherServerMayExceedTheVertexLimit(@TempDir Path directory) throws IOException {
         var search = "GEOSEARCHSTORE found places BYPOLYGON 1001 13 38" + " 13.5 38.5 14 38".repeat(500);
         Files.writeString(
                 directory.resolve("appendonly.aof"),
@@ -132,7 +132,7 @@ class ClientLimitsTest {
     }
 
     @Test
-    void whoIsOneTooManyIsTurnedAway() throws IOException {
+    void clientAboveMaxclientsIsRejected() throws IOException {
         try (var node = TestServers.start("--maxclients", "1");
                 var first = new RespClient(node.port())) {
             assertEquals("+PONG", first.ask("PING"));
@@ -149,7 +149,7 @@ class ClientLimitsTest {
 
     /// The setting also applies to clients that are already connected.
     @Test
-    void whoIsIdleIsClosed() throws IOException {
+    void idleClientIsClosed() throws IOException {
         try (var node = TestServers.start();
                 var idle = new RespClient(node.port());
                 var subscriber = new RespClient(node.port())) {
@@ -161,7 +161,7 @@ class ClientLimitsTest {
     }
 
     @Test
-    void whoLeavesTooMuchUnreadIsClosed() throws IOException {
+    void clientAboveTheOutputBufferLimitIsClosed() throws IOException {
         try (var node = TestServers.start("--client-output-buffer-limit", "normal", "1mb", "0", "0");
                 var slow = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
@@ -174,7 +174,7 @@ class ClientLimitsTest {
     }
 
     @Test
-    void whoSendsTooMuchIsClosed() throws IOException {
+    void clientAboveTheQueryBufferLimitIsClosed() throws IOException {
         try (var node = TestServers.start("--client-query-buffer-limit", "1mb");
                 var greedy = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
@@ -191,7 +191,7 @@ class ClientLimitsTest {
     }
 
     @Test
-    void theLimitOfAnArgumentChangesForAll() throws IOException {
+    void newArgumentLimitAppliesToAllClients() throws IOException {
         try (var node = TestServers.start();
                 var peer = new RespClient(node.port())) {
             assertEquals("+OK", peer.ask("CONFIG SET proto-max-bulk-len 1mb"));
@@ -227,7 +227,7 @@ class ClientLimitsTest {
     }
 
     @Test
-    void thoseWhoTakeMostMemoryGoFirst() throws IOException {
+    void clientsThatUseMostMemoryAreClosedFirst() throws IOException {
         try (var node = TestServers.start();
                 var big = new RespClient(node.port());
                 var spared = new RespClient(node.port());
@@ -298,7 +298,7 @@ class ClientLimitsTest {
     }
 
     @Test
-    void requestsOfClientThatReadsNothingAreLeft() throws IOException {
+    void requestsPauseWhileTheClientReadsNoReplies() throws IOException {
         try (var node = TestServers.start();
                 var greedy = connectWithoutReading(node.port());
                 var other = new RespClient(node.port())) {
@@ -431,7 +431,7 @@ class ClientLimitsTest {
     }
 
     @Test
-    void clientsMayComeByAUnixSocket(@TempDir Path directory) throws IOException {
+    void clientsCanConnectOverAUnixSocket(@TempDir Path directory) throws IOException {
         var path = directory.resolve("s");
         try (var node = TestServers.start("--unixsocket", path.toString(), "--unixsocketperm", "700");
                 var client = SocketChannel.open(StandardProtocolFamily.UNIX);

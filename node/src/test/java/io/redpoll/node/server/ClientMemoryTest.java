@@ -168,7 +168,7 @@ class ClientMemoryTest {
     }
 
     @Test
-    void changeOfKeyWithLongNameIsNoticedByThoseWhoTrackIt() throws IOException {
+    void changeOfKeyWithLongNameReachesTrackingClients() throws IOException {
         try (var reader = new RespClient(NODE.port());
                 var writer = new RespClient(NODE.port())) {
             assertTrue(reader.ask("HELLO 3").contains("proto"));
@@ -181,7 +181,7 @@ class ClientMemoryTest {
     }
 
     @Test
-    void clientsHaveSoManyPrefixesAtMost() throws IOException {
+    void numberOfTrackingPrefixesIsLimited() throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             assertEquals(
                     "-ERR a client can have at most 2048 prefixes",
@@ -192,7 +192,7 @@ class ClientMemoryTest {
 
     /// CLIENT LIST shows the names of all clients, which may be thousands.
     @Test
-    void namesOfClientsAreShort() throws IOException {
+    void lengthOfClientNamesIsLimited() throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             assertEquals("+OK", peer.ask("CLIENT SETNAME " + "n".repeat(1024)));
             assertTrue(peer.ask("CLIENT SETNAME " + "n".repeat(1025)).startsWith("-ERR"));
@@ -254,7 +254,7 @@ class ClientMemoryTest {
     }
 
     @Test
-    void requestWithVeryManyArgumentsLeavesNothingBehind() throws IOException {
+    void requestWithVeryManyArgumentsFreesItsMemory() throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             int keys = 300_000;
             peer.sendRaw(("*" + (keys + 1) + "\r\n$3\r\nDEL\r\n" + "$0\r\n\r\n".repeat(keys))

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ClientPauseCommandsTest {
     @Test
-    void pauseRefusesWhatMakesNoSense() {
+    void pauseRefusesInvalidArguments() {
         transcript("""
             > CLIENT PAUSE abc
             < -ERR timeout is not an integer or out of range
@@ -100,7 +100,7 @@ class ClientPauseCommandsTest {
     }
 
     @Test
-    void noKeyExpiresMeanwhile() throws IOException {
+    void expiredKeyIsNotDeletedDuringAPause() throws IOException {
         try (var node = TestServers.start();
                 var peer = new RespClient(node.port())) {
             assertEquals("+OK", peer.ask("MULTI"));
@@ -117,7 +117,7 @@ class ClientPauseCommandsTest {
 
     /// CLIENT UNBLOCK applies only to blocking commands, not to clients that CLIENT PAUSE holds up.
     @Test
-    void whoIsPausedCannotBeUnblocked() throws IOException {
+    void pausedClientCannotBeUnblocked() throws IOException {
         try (var node = TestServers.start();
                 var pausing = new RespClient(node.port());
                 var writer = new RespClient(node.port())) {

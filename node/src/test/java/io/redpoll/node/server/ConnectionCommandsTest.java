@@ -72,7 +72,7 @@ class ConnectionCommandsTest {
     }
 
     @Test
-    void resetForgets() {
+    void resetClearsTheConnectionState() {
         transcript("""
             > CLIENT SETNAME me
             < +OK
@@ -114,7 +114,7 @@ class ConnectionCommandsTest {
     }
 
     @Test
-    void helloTellsAboutTheServer() {
+    void helloDescribesTheServer() {
         transcript("""
             > HELLO 2
             < [$server, $redis, $version, $7.…, $proto, :2, $id, :…, $mode, $standalone, $role, $master, $modules, []]
@@ -132,7 +132,7 @@ class ConnectionCommandsTest {
     }
 
     @Test
-    void helloRefusesWhatItDoesNotSpeak() {
+    void helloRefusesUnsupportedProtocols() {
         transcript("""
             > HELLO 4
             < -NOPROTO unsupported protocol version
@@ -190,7 +190,7 @@ class ConnectionCommandsTest {
     }
 
     @Test
-    void withAPasswordNothingGoesBeforeAuth() {
+    void commandsNeedAuthIfAPasswordIsSet() {
         try (var node = TestServers.start("--requirepass", "secret")) {
             transcriptWith(node, """
                 > GET k
@@ -261,7 +261,7 @@ class ConnectionCommandsTest {
     }
 
     @Test
-    void helloTellsOurVersion() {
+    void helloReportsOurVersion() {
         transcriptOfOurs("""
             > HELLO
             < …$version, $7.2.4…

@@ -83,7 +83,7 @@ class HelloFuzzTest {
 
     @Test
     @Needs(REAL_SERVER)
-    void repliesAreThoseOfRedis() throws IOException {
+    void repliesMatchRedis() throws IOException {
         long seed = Seed.get();
         var random = new Random(seed);
         try (var node = TestServers.start("--requirepass", "hush");

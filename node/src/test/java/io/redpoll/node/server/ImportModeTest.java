@@ -37,7 +37,7 @@ class ImportModeTest {
     }
 
     @Test
-    void expiredKeyCanBeProlonged() throws IOException {
+    void expiredKeyCanGetALaterExpiry() throws IOException {
         assertEquals("+OK", source.ask("SET key value PXAT 1"));
         assertEquals("$nil", other.ask("GET key"));
         assertEquals(":1", source.ask("PEXPIREAT key " + LATER));
@@ -70,7 +70,7 @@ class ImportModeTest {
     }
 
     @Test
-    void expiredKeysGoWhenTheModeEnds() throws IOException {
+    void expiredKeysAreDeletedWhenTheModeEnds() throws IOException {
         source.ask("SET key value PXAT 1");
         assertEquals(":1", other.ask("DBSIZE"));
         assertEquals("+OK", other.ask("CONFIG SET import-mode no"));
@@ -82,7 +82,7 @@ class ImportModeTest {
 
     /// The journal does not say when keys expire, and replicas do not expire them themselves.
     @Test
-    void expiredSourcesCountNeitherNowNorOnReplicas() throws IOException {
+    void expiredSourceKeysAreIgnoredAlsoOnReplay() throws IOException {
         assertEquals("+OK", source.ask("SET expired p PXAT 1"));
         assertEquals("+OK", source.ask("SET kept a"));
         assertEquals(":1", source.ask("PFADD sketch a b c"));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /// The node treats a client that does not connect from a loopback address as being on another machine.
 class ProtectedModeTest {
     @Test
-    void strangersAreTurnedAway() throws IOException {
+    void remoteClientsAreRejected() throws IOException {
         var outside = outsideAddress();
         assumeTrue(outside.isPresent(), "this machine has loopback only");
         try (var node = TestServers.startEverywhere();
@@ -32,7 +32,7 @@ class ProtectedModeTest {
     }
 
     @Test
-    void aPasswordIsProtectionEnough() throws IOException {
+    void remoteClientsAreAcceptedIfAPasswordIsSet() throws IOException {
         var outside = outsideAddress();
         assumeTrue(outside.isPresent(), "this machine has loopback only");
         try (var node = TestServers.startEverywhere("--requirepass", "secret");

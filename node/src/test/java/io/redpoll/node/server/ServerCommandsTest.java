@@ -72,7 +72,7 @@ class ServerCommandsTest {
     }
 
     @Test
-    void infoTellsOfWrongPasswordsAndWatchedKeys() throws IOException {
+    void infoReportsWrongPasswordsAndWatchedKeys() throws IOException {
         try (var node = TestServers.start("--requirepass", "secret");
                 var peer = new RespClient(node.port())) {
             assertTrue(peer.ask("AUTH wrong").startsWith("-WRONGPASS"));
@@ -122,7 +122,7 @@ class ServerCommandsTest {
     }
 
     @Test
-    void infoSaysWhatClientsLookFor() {
+    void infoHasTheFieldsThatClientsRead() {
         transcriptOfOurs("""
                 > INFO
                 < $# Server\\r\\nredis_version:7.2.4\\r\\nserver_name:redpoll\\r\\n…redis_mode:standalone\\r\\n…listener0:name=tcp,bind=…,port=…# Clients\\r\\n…# Memory\\r\\n…# Stats\\r\\n…# CPU\\r\\n…# Cluster\\r\\n…# Keyspace\\r\\n…
@@ -131,7 +131,7 @@ class ServerCommandsTest {
 
     @Test
     @Needs(REAL_SERVER)
-    void infoHasRedissNamesInRedissOrder() throws IOException {
+    void infoFieldsMatchRedisInNameAndOrder() throws IOException {
         try (var ours = new RespClient(TestServers.nodePort());
                 var theirs = new RespClient(TestServers.redisPort())) {
             for (var section : List.of("clients", "memory", "stats", "cpu", "server")) {
@@ -173,7 +173,7 @@ class ServerCommandsTest {
     }
 
     @Test
-    void commandHelpExplains() {
+    void commandHelpListsSubcommands() {
         transcript("""
                 > COMMAND HELP
                 < [+COMMAND <subcommand> […
@@ -181,7 +181,7 @@ class ServerCommandsTest {
     }
 
     @Test
-    void shutdownRefusesWhatMakesNoSense() {
+    void shutdownRefusesInvalidArguments() {
         transcript("""
                 > SHUTDOWN NONSENSE
                 < -ERR syntax error

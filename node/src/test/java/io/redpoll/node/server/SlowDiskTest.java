@@ -23,7 +23,7 @@ class SlowDiskTest {
     Path directory;
 
     @Test
-    void aSlowForceDoesNotKeepWritesFromTheFile() throws Exception {
+    void slowFsyncDoesNotDelayWritesToTheFile() throws Exception {
         try (var node = stalling.node(directory, "--appendfsync", "everysec");
                 var peer = new RespClient(node.port());
                 stalling) {

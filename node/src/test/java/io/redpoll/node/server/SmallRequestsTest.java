@@ -37,7 +37,7 @@ class SmallRequestsTest {
     }
 
     @Test
-    void aLibraryInAPayloadIsNoLongerThanOneThatIsLoaded() throws IOException {
+    void restoredLibraryHasTheSameSizeLimitAsALoadedOne() throws IOException {
         var text = "#!lua name=long\nredis.register_function('f', function() end) --" + "x".repeat(2 * MEGABYTE);
         var payload = FunctionPayload.write(List.of(text.getBytes(StandardCharsets.US_ASCII)));
         try (var peer = new RespClient(NODE.port())) {
@@ -50,7 +50,7 @@ class SmallRequestsTest {
     }
 
     @Test
-    void aCommandOnManySetsTakesLittleForEach() throws IOException {
+    void commandOnManySetsNeedsLittleMemoryForEach() throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             peer.ask("SADD small a");
             var many = " small".repeat(300_000);
@@ -63,7 +63,7 @@ class SmallRequestsTest {
 
     /// If the reply exceeds 1 MB, the command is restarted on another thread.
     @Test
-    void aUnionWithALongReplyLeavesNothingBehind() throws IOException {
+    void unionWithALongReplyFreesItsMemory() throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             peer.ask("SADD large " + "a".repeat(MEGABYTE) + " " + "b".repeat(MEGABYTE));
             peer.send("SUNION large");
@@ -84,7 +84,7 @@ class SmallRequestsTest {
     }
 
     @Test
-    void ofManyLongNamesAClientHearsOnlyThatTheyChanged() throws IOException {
+    void invalidationsOfManyLongKeysBecomeOneSummary() throws IOException {
         try (var tracker = new RespClient(NODE.port());
                 var peer = new RespClient(NODE.port())) {
             tracker.ask("HELLO 3");
@@ -99,7 +99,7 @@ class SmallRequestsTest {
     }
 
     @Test
-    void ofManyOwnChangesAClientHearsOnlyThatTheyHappened() throws IOException {
+    void invalidationsOfManyOwnChangesBecomeOneSummary() throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             peer.ask("HELLO 3");
             assertEquals("+OK", peer.ask("CLIENT TRACKING ON"));
@@ -137,7 +137,7 @@ class SmallRequestsTest {
     }
 
     @Test
-    void whatSortStoresIsLimited() throws IOException {
+    void resultOfSortStoreIsLimited() throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             peer.ask("SET value1 " + "x".repeat(8 * MEGABYTE));
             peer.ask("RPUSH l" + " 1".repeat(100));
@@ -150,7 +150,7 @@ class SmallRequestsTest {
     }
 
     @Test
-    void aScriptGivesTheMemoryOfItsCallsBack() throws IOException {
+    void scriptFreesTheBuffersOfItsCalls() throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             peer.ask("EVAL \"return 1\" 0");
             long before = PlatformDependent.usedDirectMemory();

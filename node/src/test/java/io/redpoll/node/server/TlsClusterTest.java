@@ -22,7 +22,7 @@ class TlsClusterTest {
     Path directory;
 
     @Test
-    void clientsAreSentToThePortOfTheirKind() throws IOException {
+    void redirectsNameTheTlsPortOnlyForTlsClients() throws IOException {
         int sentinelPort = Ports.take(1);
         try (var control = new FakeControl(sentinelPort);
                 var server = new TlsServer(

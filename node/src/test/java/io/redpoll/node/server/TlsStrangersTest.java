@@ -51,7 +51,7 @@ class TlsStrangersTest {
     Path directory;
 
     @Test
-    void wrongBytesHarmNobody() throws Exception {
+    void invalidBytesDoNotAffectOtherClients() throws Exception {
         long seed = Seed.get();
         var random = new Random(seed);
         var level = ResourceLeakDetector.getLevel();
@@ -338,7 +338,7 @@ class TlsStrangersTest {
 
     /// The client completes the handshake and then gets the same DENIED error as without TLS.
     @Test
-    void protectedModeHoldsForTls() throws IOException {
+    void protectedModeAppliesToTls() throws IOException {
         var outside = NetworkInterface.networkInterfaces()
                 .flatMap(NetworkInterface::inetAddresses)
                 .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())

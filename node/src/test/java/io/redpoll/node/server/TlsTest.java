@@ -90,7 +90,7 @@ class TlsTest {
 
     /// The client keeps a session that it can resume, under the same id.
     @Test
-    void clientThatComesBackResumesItsSession() throws IOException {
+    void reconnectingClientResumesItsSession() throws IOException {
         try (var server = new TlsServer(directory);
                 var operator = server.operator()) {
             var client = server.client();
@@ -113,7 +113,7 @@ class TlsTest {
     }
 
     @Test
-    void infoTellsWhenCertificatesExpire() throws IOException {
+    void infoReportsWhenCertificatesExpire() throws IOException {
         try (var server = new TlsServer(directory);
                 var operator = server.operator()) {
             var info = operator.ask("INFO tls");
@@ -157,7 +157,7 @@ class TlsTest {
     /// If a later part of the change fails, the former certificate is restored, even if its file does not exist any
     /// more.
     @Test
-    void changeIsTakenBackWithoutItsFiles() throws IOException {
+    void failedChangeRestoresACertificateWhoseFileIsDeleted() throws IOException {
         try (var server = new TlsServer(directory);
                 var operator = server.operator()) {
             var other = server.authority.issue("other");
@@ -190,7 +190,7 @@ class TlsTest {
     @ParameterizedTest
     @CsvSource({"100, ''", "10, TLS_AES_256_GCM_SHA384"})
     @Rotates
-    void largeValueComesBackAsItWas(int megabytes, String suites) throws IOException {
+    void largeValueIsReturnedUnchanged(int megabytes, String suites) throws IOException {
         var value = new byte[megabytes << 20];
         new Random(1).nextBytes(value);
         try (var server = new TlsServer(directory, "--tls-ciphersuites", suites);
@@ -220,7 +220,7 @@ class TlsTest {
     }
 
     @Test
-    void replyBeforeTheEndArrives() throws IOException {
+    void repliesBeforeQuitAreDelivered() throws IOException {
         try (var server = new TlsServer(directory);
                 var peer = server.connect(server.client())) {
             assertEquals("+OK", peer.ask("SET a " + "x".repeat(1_000_000)));

@@ -116,7 +116,7 @@ class UnixSocketBudgetTest {
     }
 
     @Test
-    void clientNoticesTheEnd() throws Exception {
+    void clientSeesEndOfStreamAfterClose() throws Exception {
         var channel = connect();
         assertTrue(budget.tryAdmit(channel));
 

@@ -99,7 +99,7 @@ class ClientBudgetTest {
     }
 
     @Test
-    void whatIsNotFreeYetCounts() {
+    void memoryOfClosingClientsStillCounts() {
         var other = client("other");
         client("first").hold(1000);
         client("second").hold(150);
@@ -109,7 +109,7 @@ class ClientBudgetTest {
     }
 
     @Test
-    void clientThatHasGoneHoldsNothing() {
+    void disconnectedClientHoldsNothing() {
         var gone = client("gone");
         gone.hold(1000);
         gone.releaseHeap();
@@ -129,7 +129,7 @@ class ClientBudgetTest {
 
     /// After SYNC a client can still send requests. Its output has a separate limit, but its input has none.
     @Test
-    void replicaThatSendsMuchIsClosed() {
+    void replicaWithLargeInputIsClosed() {
         client("small").becomeReplica();
         var replica = client("replica");
         replica.becomeReplica();

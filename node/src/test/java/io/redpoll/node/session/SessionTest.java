@@ -24,7 +24,7 @@ class SessionTest {
 
     /// For example, a client that sends MONITOR and RESET repeatedly.
     @Test
-    void whatBeginsManyTimesEndsOnce() {
+    void eachOwnerHasOneDisconnectTask() {
         var ended = new ArrayList<String>();
         var session =
                 new Session(1, new DiscardingConnection("here"), new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0);
