@@ -62,37 +62,37 @@ class ControlPlaneTest {
         var nodes = sentinels.createCluster();
         for (int i = 0; i < 2; i++) {
             var master = nodes.get(i);
-            Await.until("first leader of shard-" + (i + 1), master::leads);
+            Await.until("first master of shard-" + (i + 1), master::isMaster);
             assertEquals(1, master.epoch());
         }
         Await.until(
                 "replicas follow",
-                () -> nodes.get(2).leaderId().equals(nodes.get(0).id()));
+                () -> nodes.get(2).masterId().equals(nodes.get(0).id()));
 
         nodes.get(0).write(100);
         nodes.get(2).copy(nodes.get(0));
         nodes.get(0).kill();
-        Await.until("failover", nodes.get(2)::leads);
+        Await.until("failover", nodes.get(2)::isMaster);
         Await.until("every sentinel tells clients", () -> sentinels.count("+switch-master shard-1") == 3);
         Await.until("mark", () -> sentinels.map().getNodes(0).getFailing());
 
         nodes.get(0).start();
         Await.until(
                 "old master follows",
-                () -> nodes.get(0).leaderId().equals(nodes.get(2).id()));
+                () -> nodes.get(0).masterId().equals(nodes.get(2).id()));
         Await.until("mark is gone", () -> !sentinels.map().getNodes(0).getFailing());
 
         nodes.get(3).copy(nodes.get(1));
-        int leading = sentinels.leading();
-        sentinels.stop(leading);
+        int leaderIndex = sentinels.leaderIndex();
+        sentinels.stop(leaderIndex);
         nodes.get(1).kill();
-        Await.until("failover by another sentinel", nodes.get(3)::leads);
+        Await.until("failover by another sentinel", nodes.get(3)::isMaster);
     }
 
     @Test
     void crashedMasterIsReplacedDespiteALongTimeout() throws Exception {
         var nodes = sentinels.createCluster();
-        Await.until("first leader", nodes.get(0)::leads);
+        Await.until("first master", nodes.get(0)::isMaster);
         nodes.get(0).write(100);
         nodes.get(2).copy(nodes.get(0));
         sentinels.configure("shard-1", 3_600_000);
@@ -102,18 +102,18 @@ class ControlPlaneTest {
                     () -> sentinel.health().lastObservation(nodes.get(0).entry()) != null);
         }
         nodes.get(0).kill();
-        Await.until("failover", nodes.get(2)::leads);
+        Await.until("failover", nodes.get(2)::isMaster);
     }
 
     /// The leader keeps running here, so no timeout can cause the election.
     @Test
     void raftFollowerStartsAnElectionWithoutATimeout() throws Exception {
-        int leading = sentinels.leading();
-        var follower = sentinels.get((leading + 1) % 3).group();
+        int leaderIndex = sentinels.leaderIndex();
+        var follower = sentinels.get((leaderIndex + 1) % 3).group();
         long term = follower.term();
         Await.until(
                 "a majority answers",
-                () -> follower.startElection(sentinels.members.get(leading)).isPresent());
+                () -> follower.startElection(sentinels.members.get(leaderIndex)).isPresent());
         Await.until("the next term", () -> follower.term() > term);
     }
 
@@ -247,7 +247,8 @@ class ControlPlaneTest {
     @Needs(TIME)
     void everythingRestartsWithTheSameMap() throws Exception {
         var nodes = sentinels.createCluster();
-        Await.until("first leaders", () -> nodes.get(0).leads() && nodes.get(1).leads());
+        Await.until(
+                "first masters", () -> nodes.get(0).isMaster() && nodes.get(1).isMaster());
         Await.until(
                 "announced",
                 () -> sentinels.map().getShards(0).getEpoch() == 1
@@ -260,11 +261,11 @@ class ControlPlaneTest {
         }
         sentinels.startAll();
         Await.until(
-                "leaders of the next epoch",
-                () -> nodes.get(0).leads() && nodes.get(0).epoch() == 2);
+                "masters of the next epoch",
+                () -> nodes.get(0).isMaster() && nodes.get(0).epoch() == 2);
         Await.until(
                 "the other shard, too",
-                () -> nodes.get(1).leads() && nodes.get(1).epoch() == 2);
+                () -> nodes.get(1).isMaster() && nodes.get(1).epoch() == 2);
         assertEquals(before.getNodesList(), sentinels.map().getNodesList());
         assertEquals(
                 before.getShards(0).getSlotsList(), sentinels.map().getShards(0).getSlotsList());
@@ -276,10 +277,11 @@ class ControlPlaneTest {
     @Test
     void replicaThatComesBackFirstWaitsForItsMaster() throws Exception {
         var nodes = sentinels.createCluster();
-        Await.until("first leaders", () -> nodes.get(0).leads() && nodes.get(1).leads());
+        Await.until(
+                "first masters", () -> nodes.get(0).isMaster() && nodes.get(1).isMaster());
         var master = nodes.get(0);
         var replica = nodes.get(2);
-        Await.until("replica follows", () -> replica.leaderId().equals(master.id()));
+        Await.until("replica follows", () -> replica.masterId().equals(master.id()));
         replica.kill();
         master.write(100);
         master.kill();
@@ -287,17 +289,17 @@ class ControlPlaneTest {
         replica.start();
         Await.until("all sentinels see the replica", () -> sentinels.allHear(replica));
         master.start();
-        Await.until("the master leads", () -> master.leads() && master.epoch() > 1);
-        assertFalse(replica.leads());
+        Await.until("the master is active", () -> master.isMaster() && master.epoch() > 1);
+        assertFalse(replica.isMaster());
     }
 
     @Test
     void handOverChangesTheMasterAtOnce() throws Exception {
         var nodes = sentinels.createCluster();
-        Await.until("first leader", nodes.get(0)::leads);
+        Await.until("first master", nodes.get(0)::isMaster);
         Await.until(
                 "replica follows",
-                () -> nodes.get(2).leaderId().equals(nodes.get(0).id()));
+                () -> nodes.get(2).masterId().equals(nodes.get(0).id()));
         nodes.get(2).copy(nodes.get(0));
         long started = System.nanoTime();
         var follower = sentinels.all().stream()
@@ -312,12 +314,12 @@ class ControlPlaneTest {
         long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started);
         assertTrue(reply.getDone(), reply.getReason());
         assertEquals(nodes.get(2).id(), reply.getMaster());
-        assertTrue(nodes.get(2).leads());
-        assertFalse(nodes.get(0).leads());
+        assertTrue(nodes.get(2).isMaster());
+        assertFalse(nodes.get(0).isMaster());
         System.out.println("hand-over took " + tookMs + " ms");
         Await.until(
                 "old master follows",
-                () -> nodes.get(0).leaderId().equals(nodes.get(2).id()));
+                () -> nodes.get(0).masterId().equals(nodes.get(2).id()));
     }
 
     /// A request can be sent to any sentinel, whichever leads the group.
@@ -325,28 +327,28 @@ class ControlPlaneTest {
     @Rotates
     void handOverIsForwardedToTheRaftLeader() throws Exception {
         var nodes = sentinels.createCluster();
-        Await.until("first leader", nodes.get(0)::leads);
+        Await.until("first master", nodes.get(0)::isMaster);
         nodes.get(2).copy(nodes.get(0));
-        sentinels.stop(sentinels.leading());
+        sentinels.stop(sentinels.leaderIndex());
         var asked = sentinels.all().stream()
                 .filter(sentinel -> !sentinel.group().leads())
                 .findFirst()
                 .orElseThrow();
-        var toLead = HandOverRequest.newBuilder()
+        var promotion = HandOverRequest.newBuilder()
                 .setNodeId(nodes.get(2).id())
                 .setGoal(HandOverGoal.TO_LEAD)
                 .build();
-        var reply = asked.control().handOver(toLead);
+        var reply = asked.control().handOver(promotion);
         assertTrue(reply.getDone(), reply.getReason());
         assertEquals(nodes.get(2).id(), reply.getMaster());
-        assertTrue(nodes.get(2).leads());
+        assertTrue(nodes.get(2).isMaster());
 
         long epoch = nodes.get(2).epoch();
-        assertTrue(asked.control().handOver(toLead).getDone());
+        assertTrue(asked.control().handOver(promotion).getDone());
         assertEquals(epoch, nodes.get(2).epoch(), "what is done is not done again");
 
-        var forwarded =
-                asked.control().handOver(toLead.toBuilder().setForwarded(true).build());
+        var forwarded = asked.control()
+                .handOver(promotion.toBuilder().setForwarded(true).build());
         assertEquals(!asked.group().leads(), forwarded.getNotLeading(), "forwarded once, not in circles");
     }
 
@@ -368,16 +370,17 @@ class ControlPlaneTest {
     @Test
     void operatorCanForceThePromotionOfAnIneligibleNode() throws Exception {
         var nodes = sentinels.createCluster();
-        Await.until("first leaders", () -> nodes.get(0).leads() && nodes.get(1).leads());
+        Await.until(
+                "first masters", () -> nodes.get(0).isMaster() && nodes.get(1).isMaster());
         var master = nodes.get(0);
         var replica = nodes.get(2);
-        Await.until("replica follows", () -> replica.leaderId().equals(master.id()));
+        Await.until("replica follows", () -> replica.masterId().equals(master.id()));
         master.kill();
         replica.kill();
         replica.loadSnapshot(7);
         replica.start();
         Await.until("a failed election", () -> sentinels.count("-failover-abort-no-good-slave") > 0);
-        assertFalse(replica.leads());
+        assertFalse(replica.isMaster());
 
         var forced = sentinels
                 .any()
@@ -388,7 +391,7 @@ class ControlPlaneTest {
                         .setForce(true)
                         .build());
         assertTrue(forced.getDone(), forced.getReason());
-        assertTrue(replica.leads());
+        assertTrue(replica.isMaster());
         assertEquals(
                 "the data of 127.0.0.1:%d is that of its last snapshot; later writes are lost; writes that only"
                                 .formatted(replica.entry().getPort())
@@ -401,18 +404,18 @@ class ControlPlaneTest {
     @Test
     void shardContinuesAfterItsMasterIsForgotten() throws Exception {
         var nodes = sentinels.createCluster();
-        Await.until("first leader", nodes.get(0)::leads);
+        Await.until("first master", nodes.get(0)::isMaster);
         Await.until(
                 "replica follows",
-                () -> nodes.get(2).leaderId().equals(nodes.get(0).id()));
+                () -> nodes.get(2).masterId().equals(nodes.get(0).id()));
         nodes.get(2).loadSnapshot(7);
         nodes.get(0).kill();
         Await.until("mark", () -> sentinels.map().getNodes(0).getFailing());
-        assertFalse(nodes.get(2).leads());
+        assertFalse(nodes.get(2).isMaster());
         assertFalse(forget(nodes.get(2)).getAccepted(), "it may have the only copy of the data");
         var reply = forget(nodes.get(0));
         assertTrue(reply.getAccepted(), reply.getReason());
-        Await.until("the other node leads", nodes.get(2)::leads);
+        Await.until("the other node is the master", nodes.get(2)::isMaster);
     }
 
     private ProposalReply forget(FakeNode node) throws IOException {

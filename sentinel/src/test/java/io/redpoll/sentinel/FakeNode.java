@@ -44,8 +44,8 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
     private String coordinator = "";
     private Position position = Position.getDefaultInstance();
     private boolean caughtUp;
-    private boolean missedLeader;
-    private String leaderId = "";
+    private boolean missedMaster;
+    private String masterId = "";
     private int priority = 100;
     private boolean announced = true;
     private volatile String info = "role:master";
@@ -100,12 +100,12 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         return entry.getId();
     }
 
-    /// Starts the node as after a restart: it neither follows nor leads until it gets a request.
+    /// Starts the node as after a restart: it is neither a replica nor a master until it gets a request.
     void start() {
         incarnation++;
         role = Role.REPLICA;
-        leaderId = "";
-        missedLeader = true;
+        masterId = "";
+        missedMaster = true;
         port = new PeerPort(new HostAndPort(entry.getHost(), entry.getPort()), this::answer);
         var ignored = port.server().offer(this);
     }
@@ -123,8 +123,8 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         caughtUp = true;
     }
 
-    synchronized void copy(FakeNode leader) {
-        position = leader.position;
+    synchronized void copy(FakeNode master) {
+        position = master.position;
         caughtUp = true;
     }
 
@@ -136,8 +136,8 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         keys = keysInIt;
     }
 
-    /// Makes the node a standalone master, which leads according to its own configuration.
-    synchronized void leadAlone(String replication) {
+    /// Makes the node a standalone master, as by its own configuration.
+    synchronized void becomeStandaloneMaster(String replication) {
         isClusterEnabled = false;
         role = Role.MASTER;
         caughtUp = true;
@@ -148,7 +148,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
     synchronized void promoteMyself() {
         promised++;
         role = Role.MASTER;
-        leaderId = "";
+        masterId = "";
         keys = 0;
         position = Position.newBuilder()
                 .setEpoch(promised)
@@ -158,17 +158,17 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
 
     /// Makes the node a replica without the sentinels, as its own configuration would, or a failover that the sentinels
     /// have forgotten.
-    synchronized void followAlone(FakeNode leader) {
-        copy(leader);
-        leaderId = leader.id();
-        info = "role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:" + leader.entry.getPort() + "\r\n";
+    synchronized void becomeStandaloneReplica(FakeNode master) {
+        copy(master);
+        masterId = master.id();
+        info = "role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:" + master.entry.getPort() + "\r\n";
     }
 
     /// Like a master after a restart from an old snapshot, which refuses its replicas until it is elected.
     synchronized void awaitElection(FakeNode... refused) {
         loadSnapshot(1);
         role = Role.REPLICA;
-        leaderId = id();
+        masterId = id();
         linkDownMs = 10_000;
         refusedReplicas = Stream.of(refused).map(FakeNode::entry).toList();
     }
@@ -178,10 +178,10 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         canLink = false;
     }
 
-    /// Makes the node report that it leads in an epoch.
+    /// Makes the node report that it is the master of an epoch.
     synchronized void claim(long epoch) {
         role = Role.MASTER;
-        leaderId = "";
+        masterId = "";
         position = position.toBuilder().setEpoch(epoch).build();
     }
 
@@ -261,7 +261,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         return promised;
     }
 
-    synchronized boolean leads() {
+    synchronized boolean isMaster() {
         return role == Role.MASTER;
     }
 
@@ -269,8 +269,8 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         return position.getEpoch();
     }
 
-    synchronized String leaderId() {
-        return leaderId;
+    synchronized String masterId() {
+        return masterId;
     }
 
     @Override
@@ -309,7 +309,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
                 .setRole(role)
                 .setPromisedEpoch(promised)
                 .setPosition(position)
-                .setMasterId(leaderId)
+                .setMasterId(masterId)
                 .setHost(entry.getHost())
                 .setPort(entry.getPort())
                 .setPeerPort(entry.getPeerPort())
@@ -317,9 +317,9 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
                 .setShardId(shardId)
                 .setKeys(keys)
                 .setClusterEnabled(isClusterEnabled)
-                .setLinkUp(canLink && !leaderId.isEmpty() && !leaderId.equals(id()))
+                .setLinkUp(canLink && !masterId.isEmpty() && !masterId.equals(id()))
                 .addAllRefusedReplicas(refusedReplicas)
-                .setMissedMaster(missedLeader)
+                .setMissedMaster(missedMaster)
                 .setLinkDownMs(linkDownMs)
                 .setValidityFactor(10)
                 .setLeaseMs(terms.getDurationMs())
@@ -370,17 +370,17 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
 
     @Override
     public synchronized void lead(LeadRequest request, StreamObserver<LeadReply> replies) {
-        boolean leading = request.getEpoch() == promised
+        boolean isPromoted = request.getEpoch() == promised
                 && request.getCoordinator().equals(coordinator)
                 && request.getIncarnation() == incarnation
                 && request.getPosition().equals(position);
-        if (leading) {
+        if (isPromoted) {
             role = Role.MASTER;
             terms = request.getLeaseTerms();
             appointments.add(terms);
-            leaderId = "";
+            masterId = "";
             caughtUp = true;
-            missedLeader = false;
+            missedMaster = false;
             position = Position.newBuilder()
                     .setEpoch(promised)
                     .setOffset(position.getOffset() + 8)
@@ -389,7 +389,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         reply(
                 replies,
                 LeadReply.newBuilder()
-                        .setPromoted(leading)
+                        .setPromoted(isPromoted)
                         .setPosition(position)
                         .build());
     }
@@ -400,9 +400,9 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         if (following) {
             promised = request.getEpoch();
             role = Role.REPLICA;
-            leaderId = request.getMasterId();
+            masterId = request.getMasterId();
             caughtUp = true;
-            missedLeader = false;
+            missedMaster = false;
         }
         reply(replies, FollowReply.newBuilder().setFollowing(following).build());
     }

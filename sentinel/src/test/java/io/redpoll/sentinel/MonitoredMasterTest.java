@@ -61,14 +61,15 @@ class MonitoredMasterTest {
     }
 
     private void monitorMasterWithReplica() throws IOException {
-        leadWithReplica();
+        becomeMasterWithReplica();
         replica.copy(master);
         monitor();
-        Await.until("replica follows", () -> replica.leaderId().equals(master.id()));
+        Await.until("replica follows", () -> replica.masterId().equals(master.id()));
     }
 
-    private void leadWithReplica() {
-        master.leadAlone("role:master\r\nslave0:ip=127.0.0.1,port=" + replicaPort + ",state=online,offset=0,lag=0\r\n");
+    private void becomeMasterWithReplica() {
+        master.becomeStandaloneMaster(
+                "role:master\r\nslave0:ip=127.0.0.1,port=" + replicaPort + ",state=online,offset=0,lag=0\r\n");
     }
 
     private void monitor() throws IOException {
@@ -92,8 +93,8 @@ class MonitoredMasterTest {
         assertEquals(0, replica.terms.getDurationMs(), "a Redis Sentinel might promote it");
 
         master.hangForClients();
-        Await.until("failover", replica::leads);
-        Await.until("old master follows", () -> master.leaderId().equals(replica.id()));
+        Await.until("failover", replica::isMaster);
+        Await.until("old master follows", () -> master.masterId().equals(replica.id()));
         Await.until("every sentinel tells clients", () -> sentinels.count("+switch-master mymaster") == 3);
         assertTrue(sentinels.events.contains(
                 "+switch-master mymaster 127.0.0.1 " + masterPort + " 127.0.0.1 " + replicaPort));
@@ -111,7 +112,7 @@ class MonitoredMasterTest {
         var crowded = sentinels.node(3, crowdedPort);
         crowded.isClusterEnabled = false;
         try (var silent = new ServerSocket(0)) {
-            crowded.leadAlone(IntStream.rangeClosed(1, 200)
+            crowded.becomeStandaloneMaster(IntStream.rangeClosed(1, 200)
                     .mapToObj(i -> "slave0:ip=127.0.0." + i + ",port=" + silent.getLocalPort() + "\r\n")
                     .collect(Collectors.joining()));
             for (int i = 0; i < 16; i++) {
@@ -147,7 +148,7 @@ class MonitoredMasterTest {
 
     @Test
     void clusterNodeIsNotMonitored() throws Exception {
-        leadWithReplica();
+        becomeMasterWithReplica();
         master.isClusterEnabled = true;
 
         monitor();
@@ -155,7 +156,7 @@ class MonitoredMasterTest {
         Await.until(
                 "the reason is known",
                 () -> sentinels
-                        .get(sentinels.leading())
+                        .get(sentinels.leaderIndex())
                         .supervisors()
                         .refusal(sentinels.shard("mymaster"))
                         .orElse("")
@@ -171,7 +172,7 @@ class MonitoredMasterTest {
 
         master.isClusterEnabled = true;
 
-        var supervisors = sentinels.get(sentinels.leading()).supervisors();
+        var supervisors = sentinels.get(sentinels.leaderIndex()).supervisors();
         var leases = supervisors.leases();
         Await.until(
                 "no terms",
@@ -202,7 +203,7 @@ class MonitoredMasterTest {
             node.shardId = "a".repeat(40);
             node.replicateStrictly(master, replica, second);
         }
-        master.leadAlone("role:master\r\nslave0:ip=127.0.0.1,port=%d\r\nslave1:ip=127.0.0.1,port=%d\r\n"
+        master.becomeStandaloneMaster("role:master\r\nslave0:ip=127.0.0.1,port=%d\r\nslave1:ip=127.0.0.1,port=%d\r\n"
                 .formatted(replicaPort, replicaPort + 1));
         replica.copy(master);
         second.copy(master);
@@ -214,7 +215,7 @@ class MonitoredMasterTest {
 
         master.suspend();
 
-        Await.until("failover", () -> replica.leads() || second.leads());
+        Await.until("failover", () -> replica.isMaster() || second.isMaster());
     }
 
     @Test
@@ -223,26 +224,26 @@ class MonitoredMasterTest {
         master.shardId = "a".repeat(40);
         replica.shardId = master.shardId;
         foreign.shardId = "b".repeat(40);
-        master.leadAlone("role:master\r\nslave0:ip=127.0.0.1,port=%d\r\nslave1:ip=127.0.0.1,port=%d\r\n"
+        master.becomeStandaloneMaster("role:master\r\nslave0:ip=127.0.0.1,port=%d\r\nslave1:ip=127.0.0.1,port=%d\r\n"
                 .formatted(replicaPort, replicaPort + 1));
         replica.copy(master);
         foreign.write(1_000);
         monitor();
         Await.until(
                 "both follow",
-                () -> replica.leaderId().equals(master.id())
-                        && foreign.leaderId().equals(master.id()));
+                () -> replica.masterId().equals(master.id())
+                        && foreign.masterId().equals(master.id()));
 
         master.hangForClients();
 
-        Await.until("failover", () -> replica.leads() || foreign.leads());
-        assertTrue(replica.leads());
+        Await.until("failover", () -> replica.isMaster() || foreign.isMaster());
+        assertTrue(replica.isMaster());
     }
 
     @Test
     void masterKeepsItsLeaseWhileItIsMonitoredUnderAnotherName() throws Exception {
-        master.leadAlone("role:master");
-        replica.leadAlone("role:master");
+        master.becomeStandaloneMaster("role:master");
+        replica.becomeStandaloneMaster("role:master");
         var nodes = Map.of("removed", master, "kept", master, "last", replica);
         for (var name : nodes.keySet()) {
             var node = Objects.requireNonNull(nodes.get(name));
@@ -263,7 +264,7 @@ class MonitoredMasterTest {
     @Test
     void sentinelThatLosesTheRaftLeadershipDuringAnElectionStillRequiresALease() throws Exception {
         monitorMasterWithReplica();
-        var group = sentinels.get(sentinels.leading()).group();
+        var group = sentinels.get(sentinels.leaderIndex()).group();
         var isFirstRequest = new AtomicBoolean(true);
         replica.beforePromise(() -> {
             if (isFirstRequest.getAndSet(false)) {
@@ -274,7 +275,7 @@ class MonitoredMasterTest {
             }
         });
         master.kill();
-        Await.until("failover", replica::leads);
+        Await.until("failover", replica::isMaster);
         assertEquals(TestSentinels.DOWN_AFTER_MS, replica.appointments.element().getDurationMs());
     }
 
@@ -287,14 +288,14 @@ class MonitoredMasterTest {
         monitorMasterWithReplica();
         master.info(
                 "role:master\r\nslave0:ip=127.0.0.1,port=" + unlinked.entry().getPort() + ",state=online\r\n");
-        Await.until("both follow", () -> unlinked.leaderId().equals(master.id()));
+        Await.until("both follow", () -> unlinked.masterId().equals(master.id()));
         master.kill();
-        Await.until("failover", () -> unlinked.leaderId().equals(replica.id()));
+        Await.until("failover", () -> unlinked.masterId().equals(replica.id()));
 
         master.start();
-        master.leadAlone("role:master");
+        master.becomeStandaloneMaster("role:master");
 
-        Await.until("the former master follows", () -> master.leaderId().equals(replica.id()));
+        Await.until("the former master follows", () -> master.masterId().equals(replica.id()));
     }
 
     @Test
@@ -303,14 +304,14 @@ class MonitoredMasterTest {
         var forged = sentinels.node(3, replicaPort + 1);
         monitorMasterWithReplica();
         master.info("role:master\r\nslave0:ip=127.0.0.1,port=" + forged.entry().getPort() + ",state=online\r\n");
-        Await.until("both follow", () -> forged.leaderId().equals(master.id()));
+        Await.until("both follow", () -> forged.masterId().equals(master.id()));
         forged.claim(1L << 59);
-        Await.until("the sentinels have seen it", () -> !forged.leads());
+        Await.until("the sentinels have seen it", () -> !forged.isMaster());
 
         forged.kill();
         master.kill();
 
-        Await.until("failover", replica::leads);
+        Await.until("failover", replica::isMaster);
         assertTrue(replica.epoch() < 1_000, "epoch " + replica.epoch());
     }
 
@@ -319,13 +320,13 @@ class MonitoredMasterTest {
     @Needs(TIME)
     void restartedMasterIsNotElectedWithoutTheReplicasThatItHasRefused(boolean isReplicaMonitored) throws Exception {
         master.write(100);
-        replica.followAlone(master);
+        replica.becomeStandaloneReplica(master);
         master.awaitElection(replica);
 
         sentinels.propose(monitoring(isReplicaMonitored ? replicaPort : masterPort, false));
 
-        Await.until("one leads", () -> master.leads() || replica.leads());
-        assertTrue(replica.leads());
+        Await.until("one is the master", () -> master.isMaster() || replica.isMaster());
+        assertTrue(replica.isMaster());
     }
 
     @Test
@@ -350,8 +351,8 @@ class MonitoredMasterTest {
 
         replica.promoteMyself();
         long epoch = replica.epoch();
-        Await.until("it follows again", () -> replica.leaderId().equals(master.id()));
-        assertTrue(master.leads());
+        Await.until("it follows again", () -> replica.masterId().equals(master.id()));
+        assertTrue(master.isMaster());
         assertTrue(master.epoch() > epoch);
         assertEquals(0, sentinels.count("+switch-master mymaster"));
     }
@@ -367,9 +368,9 @@ class MonitoredMasterTest {
         master.loseNextPromise();
         replica.promoteMyself();
         long epoch = replica.epoch();
-        Await.until("one leads again", () -> master.epoch() > epoch || replica.epoch() > epoch);
-        assertTrue(master.leads());
-        Await.until("the replica follows again", () -> replica.leaderId().equals(master.id()));
+        Await.until("one is the master again", () -> master.epoch() > epoch || replica.epoch() > epoch);
+        assertTrue(master.isMaster());
+        Await.until("the replica follows again", () -> replica.masterId().equals(master.id()));
         assertEquals(0, sentinels.count("+switch-master mymaster"));
         Await.until(
                 "the state is as before",
@@ -380,13 +381,13 @@ class MonitoredMasterTest {
     /// failover.
     @Test
     void masterIsFoundThroughItsReplica() throws Exception {
-        leadWithReplica();
-        replica.followAlone(master);
+        becomeMasterWithReplica();
+        replica.becomeStandaloneReplica(master);
         sentinels.propose(monitoring(replicaPort, false));
         Await.until(
                 "both are known",
                 () -> sentinels.shard("mymaster").nodeIds().equals(List.of(master.id(), replica.id())));
-        assertTrue(master.leads());
+        assertTrue(master.isMaster());
 
         sentinels.propose(monitoring(replicaPort, true));
         assertEquals(master.id(), sentinels.shard("mymaster").master().getId(), "the same file again changes nothing");
@@ -397,8 +398,8 @@ class MonitoredMasterTest {
         master.info("role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:" + replicaPort + "\r\n");
         replica.info("role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:" + masterPort + "\r\n");
         monitor();
-        Await.until("the monitored node leads", master::leads);
+        Await.until("the monitored node is the master", master::isMaster);
         assertEquals(1, master.epoch());
-        assertFalse(replica.leads());
+        assertFalse(replica.isMaster());
     }
 }

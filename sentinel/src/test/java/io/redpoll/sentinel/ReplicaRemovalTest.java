@@ -53,7 +53,7 @@ class ReplicaRemovalTest {
         Await.until("elections need two nodes", () -> shard().votesNeeded() == 2);
         Await.until(
                 "both replicas follow",
-                () -> first.leaderId().equals(master.id()) && second.leaderId().equals(master.id()));
+                () -> first.masterId().equals(master.id()) && second.masterId().equals(master.id()));
     }
 
     @AfterEach
@@ -77,9 +77,9 @@ class ReplicaRemovalTest {
         first.copy(master);
         master.kill();
         Await.until("an election fails", () -> sentinels.count("-failover-abort-no-good-slave") > 0);
-        assertFalse(second.leads());
+        assertFalse(second.isMaster());
         first.start();
-        Await.until("the replica with all writes leads", first::leads);
+        Await.until("the replica with all writes is the master", first::isMaster);
 
         Await.until("the former master is removed", () -> forget(master).getAccepted());
         Await.until("it has left the map", () -> shard().nodeIds().equals(List.of(first.id(), second.id())));

@@ -86,7 +86,7 @@ final class ScaleBenchmark {
         running.forEach(standIn -> executor.execute(standIn.streams::check));
         awaitAll(standIn -> standIn.map.getShardsCount() > 0
                 && standIn.map.getShardsList().stream().allMatch(shard -> shard.getEpoch() > 0));
-        awaitAll(standIn -> standIn.node.leads() || !standIn.node.leaderId().isEmpty());
+        awaitAll(standIn -> standIn.node.isMaster() || !standIn.node.masterId().isEmpty());
     }
 
     private void kill(int count) {
@@ -101,7 +101,7 @@ final class ScaleBenchmark {
         awaitAll(standIn -> shards.stream().allMatch(shard -> {
             var master = standIn.map.getShards(shard).getMaster();
             return !master.equals(before.getShards(shard).getMaster())
-                    && standIn(master).node.leads();
+                    && standIn(master).node.isMaster();
         }));
     }
 

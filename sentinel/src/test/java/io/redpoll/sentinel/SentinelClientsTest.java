@@ -52,7 +52,8 @@ class SentinelClientsTest {
         log.captureLibraries();
         master = new FakeNode(1, MASTER);
         replica = new FakeNode(2, REPLICA);
-        master.leadAlone("role:master\r\nslave0:ip=127.0.0.1,port=" + REPLICA + ",state=online,offset=0,lag=0\r\n");
+        master.becomeStandaloneMaster(
+                "role:master\r\nslave0:ip=127.0.0.1,port=" + REPLICA + ",state=online,offset=0,lag=0\r\n");
         replica.copy(master);
         var config = SentinelConfigs.of("--port " + PORT + " --metrics-port " + METRICS_PORT + " --dir " + directory
                 + " --sentinel monitor mymaster 127.0.0.1 " + MASTER + " 1");
@@ -145,7 +146,7 @@ class SentinelClientsTest {
     void metricsDescribeTheMaster() throws Exception {
         var labels = "{master_address=\"127.0.0.1:" + MASTER + "\",master_name=\"mymaster\"";
         Await.until(
-                "the master leads",
+                "the master is active",
                 () -> metrics().contains("redpoll_shard_has_master{shard=\"mymaster\",shard_id=\"\"} 1.0"));
         var metrics = metrics();
         for (var line : List.of(

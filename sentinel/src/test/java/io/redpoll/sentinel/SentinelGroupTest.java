@@ -51,7 +51,8 @@ class SentinelGroupTest {
     @Rotates
     void sentinelThatLostItsDiskDoesNotVoteBeforeItRejoins() throws Exception {
         var nodes = sentinels.createCluster();
-        Await.until("first leaders", () -> nodes.get(0).leads() && nodes.get(1).leads());
+        Await.until(
+                "first masters", () -> nodes.get(0).isMaster() && nodes.get(1).isMaster());
         sentinels.stop(2);
         sentinels.configure("shard-1");
         sentinels.stop(1);
@@ -141,10 +142,10 @@ class SentinelGroupTest {
     @Needs(TIME)
     void sentinelsContinueAfterAllAddressesChange() throws Exception {
         var nodes = sentinels.createCluster();
-        Await.until("first leader", nodes.get(0)::leads);
+        Await.until("first master", nodes.get(0)::isMaster);
         Await.until(
                 "replica follows",
-                () -> nodes.get(2).leaderId().equals(nodes.get(0).id()));
+                () -> nodes.get(2).masterId().equals(nodes.get(0).id()));
         sentinels.stopAll();
         var moved = sentinels.members.stream()
                 .map(member -> new HostAndPort("127.0.0.2", member.port()))
@@ -156,7 +157,7 @@ class SentinelGroupTest {
         awaitAddresses(moved);
         nodes.get(2).copy(nodes.get(0));
         nodes.get(0).kill();
-        Await.until("failover", nodes.get(2)::leads);
+        Await.until("failover", nodes.get(2)::isMaster);
     }
 
     /// At first, each sentinel reaches a different member than it expects at each address.

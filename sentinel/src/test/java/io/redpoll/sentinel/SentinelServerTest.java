@@ -226,7 +226,8 @@ class SentinelServerTest {
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
         try (var master = new FakeNode(1, masterPort);
                 var replica = new FakeNode(2, replicaPort)) {
-            master.leadAlone("role:master\r\nslave0:ip=127.0.0.1,port=" + replicaPort + ",state=online\r\n");
+            master.becomeStandaloneMaster(
+                    "role:master\r\nslave0:ip=127.0.0.1,port=" + replicaPort + ",state=online\r\n");
             replica.copy(master);
             start("""
                     # A comment

@@ -58,8 +58,8 @@ class SilentMasterTest {
         otherReplica.copy(otherMaster);
     }
 
-    private static boolean follows(FakeNode follower, FakeNode leader) {
-        return leader.leads() && follower.leaderId().equals(leader.id());
+    private static boolean follows(FakeNode replica, FakeNode master) {
+        return master.isMaster() && replica.masterId().equals(master.id());
     }
 
     @AfterEach
@@ -73,7 +73,7 @@ class SilentMasterTest {
         var promisedAtNs = new AtomicLong();
         replica.beforePromise(() -> promisedAtNs.compareAndSet(0, System.nanoTime()));
         master.suspend();
-        Await.until("failover", replica::leads);
+        Await.until("failover", replica::isMaster);
         assertTrue(System.nanoTime() - promisedAtNs.get() >= LEASE_NS, "the replica has just renewed the lease");
 
         otherReplica.linkDownMs(5_000);
@@ -85,11 +85,11 @@ class SilentMasterTest {
         Await.until("failover of the other shard", () -> {
             otherMaster.askForLease();
             master.askForLease();
-            return otherReplica.leads();
+            return otherReplica.isMaster();
         });
-        long ledAtNs = System.nanoTime();
+        long promotedAtNs = System.nanoTime();
         for (var lease : otherMaster.leases) {
-            assertTrue(ledAtNs - lease.getFromNs() >= LEASE_NS);
+            assertTrue(promotedAtNs - lease.getFromNs() >= LEASE_NS);
         }
         assertTrue(master.leases.isEmpty(), "it was replaced before it asked");
     }
@@ -116,7 +116,7 @@ class SilentMasterTest {
 
         master.suspend();
 
-        Await.until("failover", replica::leads);
+        Await.until("failover", replica::isMaster);
         assertTrue(System.nanoTime() - interruptedAtNs.get() >= TimeUnit.MILLISECONDS.toNanos(longerMs));
     }
 
@@ -139,7 +139,7 @@ class SilentMasterTest {
 
         master.resume();
 
-        Await.until("failover", replica::leads);
+        Await.until("failover", replica::isMaster);
     }
 
     private void appointDuringLongLease() {
@@ -179,14 +179,14 @@ class SilentMasterTest {
                             Await.until("the master is back", () -> sentinels.allHear(master));
                         });
         Await.until("it is dropped", () -> sentinels.count("-failover-abort-master-is-back master shard-1") > 0);
-        assertTrue(master.leads());
+        assertTrue(master.isMaster());
         assertEquals(epoch, replica.promisedEpoch());
 
         otherReplica.loadSnapshot(7);
         awaitSeen(otherReplica, status -> status.getKeys() == 7);
         otherMaster.hangForClients();
         Await.until("no candidate", () -> sentinels.count("-failover-abort-no-good-slave master shard-2") > 0);
-        assertTrue(otherMaster.leads());
+        assertTrue(otherMaster.isMaster());
         assertEquals(otherMaster.epoch(), otherReplica.promisedEpoch());
     }
 
@@ -206,8 +206,8 @@ class SilentMasterTest {
             Await.until("the master is back", () -> sentinels.allHear(master));
         });
         master.suspend();
-        Await.until("the next epoch", () -> master.epoch() > epoch || replica.leads());
-        assertFalse(replica.leads());
+        Await.until("the next epoch", () -> master.epoch() > epoch || replica.isMaster());
+        assertFalse(replica.isMaster());
     }
 
     @Test
@@ -219,10 +219,10 @@ class SilentMasterTest {
         master.kill();
         Await.until("the master is down", () -> sentinels.allMiss(master));
         otherMaster.kill();
-        Await.until("a later failover of the other shard", otherReplica::leads);
+        Await.until("a later failover of the other shard", otherReplica::isMaster);
         master.start();
-        Await.until("the next epoch", () -> master.epoch() > epoch || replica.leads());
-        assertFalse(replica.leads());
+        Await.until("the next epoch", () -> master.epoch() > epoch || replica.isMaster());
+        assertFalse(replica.isMaster());
     }
 
     @Test
@@ -231,7 +231,7 @@ class SilentMasterTest {
         master.kill();
         replica.linkDownMs(TimeUnit.HOURS.toMillis(1));
         sentinels.start(0, sentinels.members.getFirst(), sentinels.members.subList(0, 1));
-        Await.until("failover", replica::leads);
+        Await.until("failover", replica::isMaster);
     }
 
     @Test
@@ -269,8 +269,8 @@ class SilentMasterTest {
         Await.until(
                 "no election, although the next master would get a lease",
                 () -> sentinels.count("+try-failover master shard-1") > attempts + 1);
-        assertFalse(replica.leads());
+        assertFalse(replica.isMaster());
         master.kill();
-        Await.until("failover", replica::leads);
+        Await.until("failover", replica::isMaster);
     }
 }

@@ -158,7 +158,7 @@ final class TestSentinels implements AutoCloseable {
     }
 
     /// The index of the sentinel that leads the group. Waits if there is an election.
-    int leading() {
+    int leaderIndex() {
         return Await.result(
                 "a leader",
                 () -> running.entrySet().stream()

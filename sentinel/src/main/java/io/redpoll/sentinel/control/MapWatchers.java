@@ -92,15 +92,15 @@ public final class MapWatchers implements StateListener, AutoCloseable {
                 for (; pauseNs > HEARTBEAT_NS; pauseNs -= HEARTBEAT_NS) {
                     TimeUnit.NANOSECONDS.sleep(sentAtNs + HEARTBEAT_NS - System.nanoTime());
                     sentAtNs = System.nanoTime();
-                    boolean isLed = hasLeader.getAsBoolean();
-                    watchers.forEach(watcher -> watcher.sendHeartbeat(isLed));
+                    boolean hasRaftLeader = hasLeader.getAsBoolean();
+                    watchers.forEach(watcher -> watcher.sendHeartbeat(hasRaftLeader));
                 }
                 TimeUnit.NANOSECONDS.sleep(sentAtNs + pauseNs - System.nanoTime());
                 boolean isNews = news.tryAcquire(sentAtNs + HEARTBEAT_NS - System.nanoTime(), TimeUnit.NANOSECONDS);
                 news.drainPermits();
                 sentAtNs = System.nanoTime();
-                boolean isLed = hasLeader.getAsBoolean();
-                watchers.forEach(watcher -> watcher.send(isLed));
+                boolean hasRaftLeader = hasLeader.getAsBoolean();
+                watchers.forEach(watcher -> watcher.send(hasRaftLeader));
                 pauseNs = isNews ? pauseFactor * PAUSE_NS_PER_NODE * watchers.size() : 0;
                 pauseFactor = isNews ? Math.min(PAUSE_FACTOR_MAX, 2 * pauseFactor) : 1;
             }
@@ -233,22 +233,22 @@ public final class MapWatchers implements StateListener, AutoCloseable {
             return !isGreeted || version == null || version.serial != newest.serial;
         }
 
-        private synchronized void send(boolean isLed) {
+        private synchronized void send(boolean hasRaftLeader) {
             if (!isAnnounced || isOver || !call.isReady()) {
                 return;
             }
             var now = newest;
             call.onNext(now.updateFrom(known.get()).toBuilder()
                     .setSentinelId(isGreeted ? "" : id)
-                    .setHasLeader(isLed)
+                    .setHasLeader(hasRaftLeader)
                     .build());
             known = new SoftReference<>(now);
             isGreeted = true;
         }
 
-        private synchronized void sendHeartbeat(boolean isLed) {
+        private synchronized void sendHeartbeat(boolean hasRaftLeader) {
             if (isGreeted && !isOver && call.isReady()) {
-                call.onNext(MapUpdate.newBuilder().setHasLeader(isLed).build());
+                call.onNext(MapUpdate.newBuilder().setHasLeader(hasRaftLeader).build());
             }
         }
 

@@ -47,11 +47,11 @@ public final class Events {
 
     private static String describe(Shard shard, NodeEntry node) {
         var master = shard.master();
-        String leading = shard.name() + " " + master.getHost() + " " + master.getPort();
+        String masterText = shard.name() + " " + master.getHost() + " " + master.getPort();
         if (node.getId().equals(master.getId())) {
-            return "master " + leading;
+            return "master " + masterText;
         }
         String address = node.getHost() + " " + node.getPort();
-        return "slave " + node.getHost() + ":" + node.getPort() + " " + address + " @ " + leading;
+        return "slave " + node.getHost() + ":" + node.getPort() + " " + address + " @ " + masterText;
     }
 }

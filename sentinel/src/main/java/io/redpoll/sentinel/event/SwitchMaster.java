@@ -8,7 +8,7 @@ import io.redpoll.sentinel.state.Shard;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Publishes `+switch-master` to the clients of every sentinel, once a new master has begun to lead.
+/// Publishes `+switch-master` to the clients of every sentinel, once a new master has been promoted.
 ///
 /// A sentinel that starts or joins applies the group's log from the beginning. It does not publish the failovers that
 /// happened before it started or joined.

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/// One attempt to elect a leader: builds the requests to the nodes and evaluates their answers. Does not send anything
+/// One attempt to elect a master: builds the requests to the nodes and evaluates their answers. Does not send anything
 /// itself.
 ///
 /// @param shard the shard by whose voters the answers are counted
@@ -165,7 +165,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
 
     /// The answers that count: those of nodes without records of a newer epoch than the candidacy allows.
     ///
-    /// There is one exception in strict mode. A replica that was made a master may have so many followers that the
+    /// There is one exception in strict mode. A replica that was made a master may have so many replicas that the
     /// former master cannot have acknowledged any write since then, while that replica may have. In that case all
     /// answers count.
     private Collection<PromiseReply> counted(Collection<PromiseReply> answers, Candidacy candidacy) {
@@ -193,7 +193,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     }
 
     private MasterSelection.Electorate electorate(@Nullable String wanted, Collection<PromiseReply> replies) {
-        // Sentinels that have lost their state learn the mode only from a master that leads.
+        // Sentinels that have lost their state learn the mode only from an active master.
         boolean isStrict = shard.strictReplicas() > 0
                 || (shard.epoch() == 0 && replies.stream().anyMatch(PromiseReply::getStrict));
         return new MasterSelection.Electorate(
@@ -217,7 +217,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
                         .setVotersVersion(shard.entry().getVotersVersion()));
     }
 
-    /// Builds the request that tells the winner to lead.
+    /// Builds the request that promotes the winner.
     ///
     /// @param appointed the shard after the appointment
     public LeadRequest.Builder leadRequest(PromiseReply winner, Shard appointed) {

@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
 
 /// The state of a shard, which decides what has to be done.
 public enum Diagnosis {
-    /// The shard's master leads.
+    /// The shard's master is active: it has been promoted in the shard's epoch, and acts as the master.
     WELL,
     /// Too little is known, or nothing can be done yet.
     UNCLEAR,
-    /// A node leads in a newer epoch than the sentinels know: a monitored master that was just found, or a replica that
-    /// sentinels outside the group have promoted.
+    /// A node is the master of a newer epoch than the sentinels know: a monitored master that was just found, or a
+    /// replica that sentinels outside the group have promoted.
     ADOPT,
-    /// All running nodes answer, and the master does not lead: after a creation, a restart of all nodes, or an
+    /// All running nodes answer, and the master is not active: after a creation, a restart of all nodes, or an
     /// interrupted election.
     ELECT,
-    /// The monitored master leads, but one of its replicas has data of a newer epoch that no sentinel began. The
+    /// The monitored master is active, but one of its replicas has data of a newer epoch that no sentinel began. The
     /// cause is REPLICAOF NO ONE or a changed configuration. The master's data is kept.
     KEEP_MASTER,
     /// The master is objectively down, and every node that could replace it was started after the master had failed:
@@ -51,7 +51,7 @@ public enum Diagnosis {
     /// What is known about a master.
     ///
     /// @param silenceMs the time since its last reply
-    /// @param epoch that of its data; older than the shard's if it has failed before it could lead
+    /// @param epoch that of its data; older than the shard's if it has failed before its promotion
     record LastKnown(long silenceMs, long epoch) {}
 
     /// Like [#of(Shard, Function)], without the actions for which the group lacks the authority.
@@ -66,18 +66,18 @@ public enum Diagnosis {
         return authority == Authority.NONE || diagnosis == KEEP_MASTER ? UNCLEAR : diagnosis;
     }
 
-    /// The replica that leads in a newer epoch while the master is down or does not lead. Always empty in strict mode,
-    /// where only an election shows that a node has all acknowledged writes.
+    /// The replica that is the master of a newer epoch while the master is down or inactive. Always empty in
+    /// strict mode, where only an election shows that a node has all acknowledged writes.
     public static Optional<NodeEntry> successor(Shard shard, Function<NodeEntry, Verdict> verdicts) {
         var master = verdicts.apply(shard.master());
         var seen = master.observation();
-        if (shard.strictReplicas() > 0 || !(master.down() || (seen != null && leadsSince(seen.status()) < 0))) {
+        if (shard.strictReplicas() > 0 || !(master.down() || (seen != null && activeEpoch(seen.status()) < 0))) {
             return Optional.empty();
         }
         ToLongFunction<NodeEntry> epoch = replica -> {
             var verdict = verdicts.apply(replica);
             var observation = verdict.observation();
-            return observation == null || verdict.down() ? -1 : leadsSince(observation.status());
+            return observation == null || verdict.down() ? -1 : activeEpoch(observation.status());
         };
         return shard.replicas().stream()
                 .filter(replica -> epoch.applyAsLong(replica) > shard.epoch())
@@ -98,12 +98,12 @@ public enum Diagnosis {
         if (observation == null || master.down()) {
             return UNCLEAR;
         }
-        long since = leadsSince(observation.status());
+        long since = activeEpoch(observation.status());
         boolean usurped = shard.replicas().stream()
                 .map(verdicts)
                 .map(Verdict::observation)
                 .anyMatch(seen -> seen != null
-                        && (leadsSince(seen.status()) > shard.epoch()
+                        && (activeEpoch(seen.status()) > shard.epoch()
                                 || (shard.plain() && dataEpoch(seen.status()) > since)));
         if (since >= shard.epoch() && !usurped) {
             return since > shard.epoch() ? ADOPT : WELL;
@@ -198,19 +198,19 @@ public enum Diagnosis {
                 && replica.getLinkDownMs() - silenceMs > limitMs;
     }
 
-    /// Whether a shard's master leads, according to this sentinel.
+    /// Whether a shard's master is active, according to this sentinel.
     public static boolean hasMaster(Shard shard, Verdict master, @Nullable Observation last) {
-        return !master.down() && last != null && leadsSince(last.status()) >= shard.epoch();
+        return !master.down() && last != null && activeEpoch(last.status()) >= shard.epoch();
     }
 
-    /// The epoch that a node leads in; -1 if it does not lead, or claims an impossible epoch.
-    public static long leadsSince(StatusReply status) {
+    /// The epoch in which a node is the active master; -1 if it is not one, or claims an impossible epoch.
+    public static long activeEpoch(StatusReply status) {
         return status.getRole() == Role.MASTER ? dataEpoch(status) : -1;
     }
 
-    /// Whether the last observation of a shard's master shows that it has begun to lead.
-    static boolean hasLed(Shard shard, @Nullable Observation last) {
-        return last != null && leadsSince(last.status()) >= shard.epoch();
+    /// Whether the last observation of a shard's master shows that it has been promoted.
+    static boolean wasPromoted(Shard shard, @Nullable Observation last) {
+        return last != null && activeEpoch(last.status()) >= shard.epoch();
     }
 
     /// The epoch of a node's last record; -1 if it is impossible.
@@ -219,8 +219,8 @@ public enum Diagnosis {
         return Epochs.isPlausible(epoch) ? epoch : -1;
     }
 
-    /// Whether a node leads, or led until it was restarted and is now waiting for an election.
-    static boolean isLastLeader(StatusReply status) {
+    /// Whether a node is the master, or was until it was restarted and is now waiting for an election.
+    static boolean isOrWasMaster(StatusReply status) {
         return status.getRole() == Role.MASTER || status.getMasterId().equals(status.getNodeId());
     }
 }

@@ -21,14 +21,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Gives a shard a leader in a new epoch, as a state machine. The caller makes sure that only one election of a shard
+/// Gives a shard a master in a new epoch, as a state machine. The caller makes sure that only one election of a shard
 /// runs in this process. Another coordinator may run one at the same time; then one of the two fails.
 ///
-/// First, the nodes that answer promise the new epoch: after that, no leader of an older epoch can get followers,
+/// First, the nodes that answer promise the new epoch: after that, no master of an older epoch can get replicas,
 /// and an old master among them has stepped down. Then the group commits the appointment as a compare-and-set of
-/// the epoch, so that one of two coordinators fails here. The chosen node is told to lead once the old master has
-/// stopped or its write lease has expired. If a coordinator crashes in between, the epoch has no leader; the next
-/// coordinator sees a master that does not lead, and starts another election.
+/// the epoch, so that one of two coordinators fails here. The chosen node is promoted once the old master has
+/// stopped or its write lease has expired. If a coordinator crashes in between, the epoch has no master; the next
+/// coordinator sees an inactive master, and starts another election.
 ///
 /// The caller calls [#tick()] after each reply and every [#TICK_NS], until there is a [result][#result()]. It makes
 /// all calls one at a time.
@@ -75,7 +75,7 @@ public final class Election {
                 int timeoutMs,
                 Consumer<@Nullable PromiseReply> then);
 
-        /// Tells a node to lead. If it does not answer, that is reported like a refusal.
+        /// Promotes a node. If it does not answer, that is reported like a refusal.
         void lead(Shard shard, NodeEntry node, LeadRequest request, Consumer<LeadReply> then);
 
         /// Commits an entry and applies it to [Coordinator#state()]. If the group does not answer, the caller gives up
@@ -85,10 +85,10 @@ public final class Election {
 
     /// The result of an election.
     ///
-    /// @param leader null if there is none
-    /// @param followers nodes that have promised the epoch, without the leader
-    /// @param reason why there is no leader
-    public record Result(@Nullable NodeEntry leader, long epoch, List<NodeEntry> followers, String reason) {}
+    /// @param master null if there is none
+    /// @param replicas nodes that have promised the epoch, without the master
+    /// @param reason why there is no master
+    public record Result(@Nullable NodeEntry master, long epoch, List<NodeEntry> replicas, String reason) {}
 
     private enum Phase {
         PROMISING,
@@ -241,16 +241,16 @@ public final class Election {
             request.setMap(coordinator.state().map());
         }
         phase = Phase.REQUESTING;
-        transport.lead(ballot.shard(), chosen(), request.build(), this::led);
+        transport.lead(ballot.shard(), chosen(), request.build(), this::onLeadReply);
     }
 
-    /// Clients are notified when the new master leads, not when it is appointed.
-    private void led(LeadReply reply) {
+    /// Clients are notified when the new master is active, not when it is appointed.
+    private void onLeadReply(LeadReply reply) {
         if (!reply.getPromoted()) {
             fail("not led: " + reply.getReason());
             return;
         }
-        var followers = replies.stream()
+        var replicas = replies.stream()
                 .filter(PromiseReply::getGranted)
                 .flatMap(granted -> ballot.shard().node(granted.getNodeId()).stream())
                 .filter(node -> !node.equals(chosen()))
@@ -258,7 +258,7 @@ public final class Election {
         var installed = Installed.newBuilder().setShard(appointed.name()).setEpoch(ballot.epoch());
         transport.propose(
                 ControlEntry.newBuilder().setInstalled(installed),
-                _ -> end(new Result(chosen(), ballot.epoch(), followers, "")));
+                _ -> end(new Result(chosen(), ballot.epoch(), replicas, "")));
     }
 
     private void fail(String reason) {

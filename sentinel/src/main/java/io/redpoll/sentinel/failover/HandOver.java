@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// If it fails, no epoch was promised yet, and the master continues after the pause.
 ///
-/// A forced change does not need the master, and the successor leads with the data that it has: see
+/// A forced change does not need the master, and the successor is promoted with the data that it has: see
 /// [ForcedMasterSelection].
 final class HandOver {
     /// How long to wait until another election or hand-over of the same shard has ended.
@@ -62,14 +62,14 @@ final class HandOver {
     /// Whether the shard already has the requested master.
     boolean isDone(Shard shard) {
         boolean isMaster = shard.master().getId().equals(request.getNodeId());
-        return isMaster == isWanted() && (!request.getForce() || leads(shard, shard.master(), shard.epoch()));
+        return isMaster == isWanted() && (!request.getForce() || isActiveMaster(shard, shard.master(), shard.epoch()));
     }
 
-    /// Whether the master in the map really leads. It may not, if it cannot win an election; an operator then forces it
-    /// to lead.
-    private boolean leads(Shard shard, NodeEntry master, long epoch) {
+    /// Whether the master in the map is active. It is not if it cannot win an election; an operator then forces its
+    /// promotion.
+    private boolean isActiveMaster(Shard shard, NodeEntry master, long epoch) {
         return status(shard, master)
-                .filter(status -> Diagnosis.leadsSince(status) >= epoch)
+                .filter(status -> Diagnosis.activeEpoch(status) >= epoch)
                 .isPresent();
     }
 
@@ -158,7 +158,7 @@ final class HandOver {
         return best(candidates).flatMap(status -> shard.node(status.getNodeId()));
     }
 
-    /// Chooses the replica that should lead. Prefers replicas with a complete append-only file, because the others
+    /// Chooses the replica to promote. Prefers replicas with a complete append-only file, because the others
     /// could not confirm any write in strict mode. The priority decides only among replicas that can catch up while
     /// the master pauses.
     static Optional<StatusReply> best(Collection<StatusReply> candidates) {

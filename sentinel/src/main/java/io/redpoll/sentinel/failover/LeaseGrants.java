@@ -256,9 +256,9 @@ final class LeaseGrants implements Leases {
     /// A master that is cut off has not heard that the duration was shortened. If the last election was interrupted,
     /// that may be another node than the master in the map.
     private int longestMs(Shard shard) {
-        boolean hasLed = Diagnosis.hasLed(shard, health.lastObservation(shard.master()));
-        var mayLead = hasLed ? List.of(shard.master()) : shard.nodes();
-        return mayLead.stream()
+        boolean wasPromoted = Diagnosis.wasPromoted(shard, health.lastObservation(shard.master()));
+        var possibleMasters = wasPromoted ? List.of(shard.master()) : shard.nodes();
+        return possibleMasters.stream()
                 .map(health::lastObservation)
                 .filter(Objects::nonNull)
                 .mapToInt(last -> Math.min(last.status().getLeaseMs(), REPORTED_DURATION_MS_MAX))

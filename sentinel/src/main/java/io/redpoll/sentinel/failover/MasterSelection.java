@@ -15,9 +15,9 @@ import java.util.function.Predicate;
 /// not depend on who answered first.
 ///
 /// A replica with priority 0 does not replace a master that is down, even if that leaves the shard without one. It
-/// leads only if the master is back without its data, and no other node has all of it.
+/// wins only if the master is back without its data, and no other node has all of it.
 ///
-/// A node that has not caught up cannot lead, because it may be empty or have only a part of a snapshot. There are
+/// A node that has not caught up cannot win, because it may be empty or have only a part of a snapshot. There are
 /// three exceptions. A node that has started from an old or edited file, or is shutting down, is chosen if it has more
 /// than all nodes that have caught up. In the first election of a new shard no node has data, and the master in the
 /// map is chosen. And if all nodes of the shard have promised but none has caught up, there is no better node to wait
@@ -34,9 +34,9 @@ public final class MasterSelection {
     /// @param nodes the number of voters
     /// @param votesNeeded how many nodes must answer, so that every acknowledged write is on at least one of them
     /// @param master the id of the master in the map
-    /// @param led whether the shard has ever had a leader
+    /// @param hadMaster whether the shard has ever had a master
     /// @param excludes whether replicas with priority 0 are left out; false in strict mode, see [ReplicaPriority]
-    public record Electorate(int nodes, int votesNeeded, String master, boolean led, boolean excludes) {
+    public record Electorate(int nodes, int votesNeeded, String master, boolean hadMaster, boolean excludes) {
         private boolean isEligible(PromiseReply reply) {
             return !excludes || ReplicaPriority.of(reply) > 0 || isMaster(reply);
         }
@@ -52,7 +52,7 @@ public final class MasterSelection {
     /// @param replies of voters only
     public static boolean isQuorum(Collection<PromiseReply> replies, Electorate electorate) {
         var granted = replies.stream().filter(PromiseReply::getGranted).toList();
-        return !electorate.led
+        return !electorate.hadMaster
                 || granted.size() == electorate.nodes
                 || granted.stream().filter(PromiseReply::getCaughtUp).count() >= electorate.votesNeeded;
     }
@@ -61,7 +61,7 @@ public final class MasterSelection {
         return reply.hasFilePosition() ? reply.getFilePosition() : reply.getPosition();
     }
 
-    /// The reply of the chosen node; empty if none of them can lead.
+    /// The reply of the chosen node; empty if none of them can be the master.
     public static Optional<PromiseReply> among(Collection<PromiseReply> replies, Electorate electorate) {
         var granted = replies.stream().filter(PromiseReply::getGranted).toList();
         var order = Comparator.comparing(MasterSelection::positionOfData, BY_POSITION)
@@ -81,7 +81,7 @@ public final class MasterSelection {
             boolean isMasterBack = granted.stream().anyMatch(electorate::isMaster);
             return best.isEmpty() && isMasterBack ? complete.stream().max(order) : best;
         }
-        if (!electorate.led) {
+        if (!electorate.hadMaster) {
             return granted.stream().filter(electorate::isMaster).findFirst();
         }
         if (granted.size() < electorate.nodes) {

@@ -103,7 +103,7 @@ final class Promises {
     /// Asks the former masters that have returned since [#askTheOthers()], so that nobody waits for their leases.
     void askReturnedMasters() {
         if (!hasAskedRecently()) {
-            mayLead().stream()
+            possibleMasters().stream()
                     .filter(node -> isUnasked(node) && !isDown(node))
                     .forEach(node -> ask(node, USUAL_MS_MAX));
         }
@@ -136,15 +136,15 @@ final class Promises {
 
     /// Whether each former master has promised or crashed.
     boolean haveMastersStopped() {
-        return mayLead().stream().allMatch(this::hasStopped);
+        return possibleMasters().stream().allMatch(this::hasStopped);
     }
 
-    /// The nodes that may be leading. If the last election was interrupted, that is not only the master in the map.
-    private List<NodeEntry> mayLead() {
-        boolean hasLed = Diagnosis.hasLed(shard, coordinator.lastObservation(shard.master()))
+    /// The nodes that may act as master. If the last election was interrupted, that is not only the master in the map.
+    private List<NodeEntry> possibleMasters() {
+        boolean wasPromoted = Diagnosis.wasPromoted(shard, coordinator.lastObservation(shard.master()))
                 || replies.values().stream()
                         .anyMatch(reply -> reply.getPosition().getEpoch() >= shard.epoch());
-        return hasLed ? List.of(shard.master()) : shard.nodes();
+        return wasPromoted ? List.of(shard.master()) : shard.nodes();
     }
 
     private boolean hasStopped(NodeEntry node) {

@@ -30,7 +30,8 @@ import java.util.stream.Stream;
 /// Finds the id and the replicas of a monitored master, for which `sentinel monitor` has only an address: the replicas
 /// are listed in the master's INFO.
 ///
-/// If no node leads yet, this class finds the id of the monitored node, and the supervisor of the shard then elects it.
+/// If no master is active yet, this class finds the id of the monitored node, and the supervisor of the shard then
+/// elects it.
 ///
 /// If `sentinel monitor` names a replica, that replica's master is monitored instead. This happens if the sentinels
 /// have lost their state and there was a failover after their configuration was written.
@@ -133,7 +134,7 @@ final class ReplicaDiscovery {
             } else if (awaitsResult(status)) {
                 learnMasterOf(shard, status.getNodeId());
             }
-        } else if (Diagnosis.isLastLeader(status) || (isNew(status) && isMasterNew(shard))) {
+        } else if (Diagnosis.isOrWasMaster(status) || (isNew(status) && isMasterNew(shard))) {
             learn(shard, shard.master().toBuilder().setId(status.getNodeId()).build());
         } else if (!isNew(status)) {
             learnMasterOf(shard, status.getNodeId());
@@ -142,10 +143,10 @@ final class ReplicaDiscovery {
 
     /// Whether a restarted master waits for an election in which its replicas must take part.
     private static boolean mayHaveLostWrites(StatusReply status) {
-        return Diagnosis.isLastLeader(status) && status.getRole() != Role.MASTER && !status.getCaughtUp();
+        return Diagnosis.isOrWasMaster(status) && status.getRole() != Role.MASTER && !status.getCaughtUp();
     }
 
-    /// Whether a node has promised an epoch, and has not been told who leads in it.
+    /// Whether a node has promised an epoch, and has not been told which node is its master.
     private static boolean awaitsResult(StatusReply status) {
         return status.getRole() != Role.MASTER
                 && status.getMasterId().isEmpty()
@@ -153,9 +154,9 @@ final class ReplicaDiscovery {
     }
 
     /// Whether a node is the last master. One that awaits the result of an election counts only after replicas have
-    /// returned to it, because otherwise another node may lead them.
+    /// returned to it, because otherwise another node may be their master.
     private static boolean isMaster(StatusReply status) {
-        return Diagnosis.isLastLeader(status) || (awaitsResult(status) && status.getRefusedReplicasCount() > 0);
+        return Diagnosis.isOrWasMaster(status) || (awaitsResult(status) && status.getRefusedReplicasCount() > 0);
     }
 
     /// Replaces the node of `sentinel monitor` by a master. If that needs an election with its replicas, they are
@@ -294,7 +295,7 @@ final class ReplicaDiscovery {
     }
 
     /// Whether the master of the monitored node is a new replica, too. If all nodes are configured as replicas, none
-    /// leads until the sentinels appoint the monitored one.
+    /// is the master until the sentinels appoint the monitored one.
     private boolean isMasterNew(Shard shard) {
         return health.info(shard.master())
                 .master()

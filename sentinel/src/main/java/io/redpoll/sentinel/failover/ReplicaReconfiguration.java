@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 ///
 /// If the master is monitored by `sentinel monitor`, at most `parallel-syncs` replicas are redirected at a time; the
 /// next one follows when one of them has caught up, or has had no link for `failover-timeout`. Neither a former
-/// master that still leads has to wait, nor a replica that a strict master lacks. The limit does not apply to the
+/// master that is still active has to wait, nor a replica that a strict master lacks. The limit does not apply to the
 /// shards of a cluster: their replicas already know the master from the map, and usually need only a few bytes of
 /// journal, not a snapshot.
 public final class ReplicaReconfiguration {
@@ -48,24 +48,24 @@ public final class ReplicaReconfiguration {
     /// Tells replicas to follow the master, if they do not. Does not wait for their replies.
     void settle(Shard shard, Function<NodeEntry, Verdict> verdicts) {
         forgetFormerNodes(shard);
-        var followers = shard.replicas().stream()
+        var replicas = shard.replicas().stream()
                 .flatMap(replica -> Stream.ofNullable(verdicts.apply(replica).observation()))
                 .map(Observation::status)
                 .filter(status -> follows(status, shard))
                 .toList();
-        long syncing = followers.stream()
+        long syncing = replicas.stream()
                 .filter(status -> !status.getLinkUp())
                 .filter(status -> status.getLinkDownMs() < shard.directives().failoverTimeoutMs())
                 .count();
-        long linked = followers.stream().filter(StatusReply::getLinkUp).count();
+        long linked = replicas.stream().filter(StatusReply::getLinkUp).count();
         boolean isLimited = shard.plain() && linked >= shard.strictReplicas();
         for (var replica : shard.replicas()) {
             var observation = verdicts.apply(replica).observation();
             if (observation == null || follows(observation.status(), shard) || wasJustTold(replica, observation)) {
                 continue;
             }
-            boolean leads = Diagnosis.leadsSince(observation.status()) >= 0;
-            if (isLimited && !leads && syncing >= shard.directives().parallelSyncs()) {
+            boolean actsAsMaster = Diagnosis.activeEpoch(observation.status()) >= 0;
+            if (isLimited && !actsAsMaster && syncing >= shard.directives().parallelSyncs()) {
                 continue;
             }
             syncing++;
@@ -82,17 +82,17 @@ public final class ReplicaReconfiguration {
     /// date.
     ///
     /// @param formerMaster is told first, because replicas that are never told ask it for the new master
-    void settle(Shard shard, Collection<NodeEntry> followers, NodeEntry formerMaster) {
+    void settle(Shard shard, Collection<NodeEntry> replicas, NodeEntry formerMaster) {
         forgetFormerNodes(shard);
-        followers.stream()
-                .sorted(Comparator.comparing(follower -> !follower.equals(formerMaster)))
+        replicas.stream()
+                .sorted(Comparator.comparing(replica -> !replica.equals(formerMaster)))
                 .limit(shard.plain() ? shard.directives().parallelSyncs() : Integer.MAX_VALUE)
-                .forEach(follower -> tell(shard, follower));
+                .forEach(replica -> tell(shard, replica));
     }
 
     /// Whether a replica follows the shard's master, or tries to.
     public static boolean follows(StatusReply status, Shard shard) {
-        return status.getMasterId().equals(shard.master().getId()) && Diagnosis.leadsSince(status) < 0;
+        return status.getMasterId().equals(shard.master().getId()) && Diagnosis.activeEpoch(status) < 0;
     }
 
     private void forgetFormerNodes(Shard shard) {

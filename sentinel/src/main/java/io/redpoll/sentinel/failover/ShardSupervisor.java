@@ -64,7 +64,7 @@ final class ShardSupervisor {
     private volatile long retryNs = RETRY_NS_MIN;
     private volatile String lastWarning = "";
 
-    /// The last epoch that has got a leader from this supervisor, which may fail before its next heartbeat.
+    /// The last epoch that has got a master from this supervisor, which may fail before its next heartbeat.
     private volatile long electedEpoch;
 
     /// When the supervisor began to wait for a node's return; null if it is not waiting.
@@ -162,7 +162,7 @@ final class ShardSupervisor {
         return clock.nowNs() - sinceNs < RETURN_NS_MAX ? diagnosis : diagnosis.afterWait();
     }
 
-    /// A master that this sentinel has never heard may have led, and may have failed long ago.
+    /// A master that this sentinel has never heard may have been active, and may have failed long ago.
     private Diagnosis.LastKnown lastKnown(Shard shard) {
         var last = health.lastObservation(shard.master());
         return last == null
@@ -253,36 +253,36 @@ final class ShardSupervisor {
     }
 
     private void adopt(Shard shard) throws IOException {
-        var leader = Diagnosis.successor(shard, node -> verdict(shard, node)).orElse(shard.master());
-        var observation = health.of(leader, shard).observation();
+        var newMaster = Diagnosis.successor(shard, node -> verdict(shard, node)).orElse(shard.master());
+        var observation = health.of(newMaster, shard).observation();
         if (observation != null) {
-            adopt(shard, leader, observation.status().getPosition().getEpoch());
+            adopt(shard, newMaster, observation.status().getPosition().getEpoch());
         }
     }
 
-    private void adopt(Shard shard, NodeEntry leader, long epoch) throws IOException {
+    private void adopt(Shard shard, NodeEntry newMaster, long epoch) throws IOException {
         group.propose(ControlEntry.newBuilder()
                 .setAppoint(Appoint.newBuilder()
                         .setShard(name)
                         .setEpoch(epoch)
-                        .setMaster(leader.getId())
+                        .setMaster(newMaster.getId())
                         .setAfter(shard.epoch())
                         .setVotersVersion(shard.entry().getVotersVersion())));
-        if (!leader.getId().equals(shard.master().getId())) {
+        if (!newMaster.getId().equals(shard.master().getId())) {
             group.propose(ControlEntry.newBuilder()
                     .setInstalled(Installed.newBuilder().setShard(name).setEpoch(epoch)));
         }
-        events.note(name + " is led by " + leader.getHost() + ":" + leader.getPort() + " since epoch " + epoch);
+        events.note(name + " is led by " + newMaster.getHost() + ":" + newMaster.getPort() + " since epoch " + epoch);
     }
 
-    /// The shard id that a monitored master reports while it leads, if the group's state has another one.
+    /// The shard id that a monitored master reports while it is active, if the group's state has another one.
     private Optional<String> newShardId(Shard shard) {
         if (!shard.plain() || clock.nowNs() - retryAtNs < 0) {
             return Optional.empty();
         }
         return Optional.ofNullable(verdict(shard, shard.master()).observation())
                 .map(Observation::status)
-                .filter(status -> Diagnosis.leadsSince(status) == shard.epoch())
+                .filter(status -> Diagnosis.activeEpoch(status) == shard.epoch())
                 .map(StatusReply::getShardId)
                 .filter(id -> !id.equals(shard.entry().getReportedId()));
     }
@@ -305,7 +305,7 @@ final class ShardSupervisor {
 
     /// Makes a replica that promoted itself follow the master again, by beginning an epoch newer than the
     /// replica's. First records in the group's state which data must be kept: if the election fails, the master may
-    /// have stopped leading, and another sentinel may run the next election.
+    /// have stepped down, and another sentinel may run the next election.
     private void keepMaster(Shard shard) throws IOException {
         var observation = health.of(shard.master(), shard).observation();
         if (observation == null) {
@@ -347,13 +347,13 @@ final class ShardSupervisor {
         return shard.plain()
                 && shard.strictReplicas() == 0
                 && authority.apply(shard) == Authority.FULL
-                && Diagnosis.isLastLeader(master)
+                && Diagnosis.isOrWasMaster(master)
                 && !master.getMissedMaster()
                 && Diagnosis.dataEpoch(master) == shard.epoch()
                 && Diagnosis.successor(shard, node -> verdict(shard, node)).isEmpty();
     }
 
-    /// Whether the data that was recorded to be kept is safe now, because the shard has a leader in a newer epoch.
+    /// Whether the data that was recorded to be kept is safe now, because the shard has a master in a newer epoch.
     ///
     /// @param shard a shard that needs no action
     private static boolean isKeepingDone(Shard shard) {
@@ -416,21 +416,22 @@ final class ShardSupervisor {
         } finally {
             actedAtNs = clock.nowNs();
         }
-        var leader = result.leader();
-        if (leader == null) {
+        var newMaster = result.master();
+        if (newMaster == null) {
             postpone(result.reason());
             return false;
         }
         retryNs = RETRY_NS_MIN;
         electedEpoch = result.epoch();
-        if (!leader.equals(shard.master())) {
-            events.tell("+promoted-slave", shard, leader);
+        if (!newMaster.equals(shard.master())) {
+            events.tell("+promoted-slave", shard, newMaster);
             if (candidacy.equals(Ballot.Candidacy.OPEN)) {
                 counts.failedOver(name);
             }
         }
-        events.note(name + " is led by " + leader.getHost() + ":" + leader.getPort() + " in epoch " + result.epoch());
-        group.state().shard(name).ifPresent(now -> following.settle(now, result.followers(), shard.master()));
+        events.note(
+                name + " is led by " + newMaster.getHost() + ":" + newMaster.getPort() + " in epoch " + result.epoch());
+        group.state().shard(name).ifPresent(now -> following.settle(now, result.replicas(), shard.master()));
         return true;
     }
 
@@ -444,11 +445,11 @@ final class ShardSupervisor {
     private void warn(String reason) {
         if (!lastWarning.equals(reason)) {
             lastWarning = reason;
-            events.note(name + " has no leader yet: " + reason);
+            events.note(name + " has no master yet: " + reason);
         }
     }
 
-    /// Moves the leadership on request of an operator. Waits until other changes of the shard are complete.
+    /// Changes the master on request of an operator. Waits until other changes of the shard are complete.
     ///
     /// @return the reason if it was not done; empty on success
     String handOver(HandOver handOver) throws IOException, InterruptedException {

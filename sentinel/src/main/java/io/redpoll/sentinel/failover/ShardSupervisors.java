@@ -263,7 +263,7 @@ public final class ShardSupervisors {
         }
     }
 
-    /// Resolves the goal `BY_ROLE` of a request: a master should step down, and a replica should lead.
+    /// Resolves the goal `BY_ROLE` of a request: a master should step down, and a replica should be promoted.
     public HandOverRequest withGoal(HandOverRequest request) {
         if (request.getGoal() != HandOverGoal.BY_ROLE) {
             return request;
@@ -277,7 +277,7 @@ public final class ShardSupervisors {
                 .build();
     }
 
-    /// Runs a hand-over on this sentinel, which must be the leader. Returns when the new master leads.
+    /// Runs a hand-over on this sentinel, which must be the leader. Returns when the new master is active.
     ///
     /// @param request a request whose goal was resolved by [#withGoal(HandOverRequest)]
     public HandOverReply handOver(HandOverRequest request) {

@@ -60,7 +60,7 @@ public final class VoterAgreements {
         boolean isChanging = entry.getJoiningCount() > 0
                 || entry.getLeavingCount() > 0
                 || master.getVotersVersion() != entry.getVotersVersion();
-        return Diagnosis.leadsSince(master) >= shard.epoch()
+        return Diagnosis.activeEpoch(master) >= shard.epoch()
                 && (master.getStrictWaiting()
                         || master.getStrictReplicas() != shard.strictReplicas()
                         || (shard.strictReplicas() > 0 && isChanging));

@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 ///
 /// One refusal is not enough. A process that reopens its port refuses connections for a few milliseconds, and some
 /// systems refuse them while the queue of new connections is full. Both are shorter than [#CONFIRMATION_NS]. A restart
-/// of the process takes longer, but there is no reason to wait for it: a replica has the data and can lead sooner than
-/// the process can load it, and an election would be needed anyway.
+/// of the process takes longer, but there is no reason to wait for it: a replica has the data and can take over
+/// sooner than the process can load it, and an election would be needed anyway.
 ///
 /// Used by the event loop; any thread may read the result.
 final class CrashDetector {

@@ -238,7 +238,7 @@ public final class SentinelCommands implements Family {
             .since("2.8.4", "O(1)")
             .by(this::failover);
 
-    /// Replies with OK when the new master leads, or with an error. Unless the old master is down, it first pauses
+    /// Replies with OK when the new master is active, or with an error. Unless the old master is down, it first pauses
     /// writes until its successor has caught up. COORDINATED makes no difference.
     void failover(Call call) {
         if (call.count() > 4 || (call.count() == 4 && !call.at(3).is("COORDINATED"))) {

@@ -299,7 +299,7 @@ final class EntryApplier {
     }
 
     private void assign(AssignSlots assign) {
-        int index = shardLedBy(assign.getNodeId());
+        int index = shardWithMaster(assign.getNodeId());
         var slots = SlotSets.bits(assign.getSlotsList());
         var own = SlotSets.bits(map.getShards(index).getSlotsList());
         if (assign.getRemove()) {
@@ -325,7 +325,7 @@ final class EntryApplier {
         if (node.equals(replicate.getMasterId())) {
             throw new ChangeRefusedException("Can't replicate myself");
         }
-        var target = map.getShardsBuilder(shardLedBy(replicate.getMasterId()));
+        var target = map.getShardsBuilder(shardWithMaster(replicate.getMasterId()));
         if (target.getReplicasList().contains(node)) {
             new VoterChange(target).cancel(List.of(node));
         } else if (requestRemoval(node, target.getId())) {
@@ -336,7 +336,7 @@ final class EntryApplier {
                 throw new ChangeRefusedException(NOT_EMPTY);
             }
             leaveShard(node, NOT_EMPTY);
-            map.getShardsBuilder(shardLedBy(replicate.getMasterId())).addReplicas(node);
+            map.getShardsBuilder(shardWithMaster(replicate.getMasterId())).addReplicas(node);
         }
     }
 
@@ -405,7 +405,7 @@ final class EntryApplier {
     }
 
     /// If the node is a master, replaces it in the map by one of its running replicas. The following election decides
-    /// which node leads, and no longer waits for the former master.
+    /// which node is the master, and no longer waits for the former master.
     private void giveUpMaster(String node) {
         for (var shard : map.getShardsBuilderList()) {
             var successor =
@@ -591,7 +591,7 @@ final class EntryApplier {
         return -1;
     }
 
-    private int shardLedBy(String node) {
+    private int shardWithMaster(String node) {
         requireNode(node);
         return IntStream.range(0, map.getShardsCount())
                 .filter(i -> map.getShards(i).getMaster().equals(node))

@@ -81,7 +81,7 @@ public record Shard(boolean plain, ShardEntry entry, List<NodeEntry> nodes, Dire
                         .setNextVersion(reply.getNeedsNewVersion() ? reply.getVotersVersion() + 1 : 0));
     }
 
-    /// The node that should lead, whether or not it does.
+    /// The node that should be the master, whether or not it is active.
     public NodeEntry master() {
         return nodes.getFirst();
     }

@@ -10,7 +10,7 @@ record ShardSlots(ClusterMap.Builder map) {
     /// The shard of a master.
     ///
     /// @throws ChangeRefusedException if the node is unknown or not a master
-    ShardEntry ledBy(String master) {
+    ShardEntry withMaster(String master) {
         return map.getShardsList().stream()
                 .filter(shard -> shard.getMaster().equals(master))
                 .findFirst()

@@ -28,8 +28,8 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
         }
         switch (change.getAction()) {
             case STABLE -> endMove(slot);
-            case MOVE -> begin(slot, shards.ledBy(change.getSourceId()), shards.ledBy(change.getTargetId()));
-            case OWN -> give(change, shards.ledBy(change.getTargetId()));
+            case MOVE -> begin(slot, shards.withMaster(change.getSourceId()), shards.withMaster(change.getTargetId()));
+            case OWN -> give(change, shards.withMaster(change.getTargetId()));
             case UNRECOGNIZED -> throw new AssertionError("checked before");
         }
     }

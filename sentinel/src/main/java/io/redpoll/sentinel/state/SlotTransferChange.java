@@ -18,9 +18,9 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
     }
 
     void apply(TransferSlots change) {
-        var source = shards.ledBy(change.getSourceId());
+        var source = shards.withMaster(change.getSourceId());
         switch (change.getStep()) {
-            case BEGIN -> begin(source, shards.ledBy(change.getTargetId()), SlotSets.bits(change.getSlotsList()));
+            case BEGIN -> begin(source, shards.withMaster(change.getTargetId()), SlotSets.bits(change.getSlotsList()));
             case COMMIT -> commit(source, change);
             case GIVE_UP ->
                 giveUp(transfer ->

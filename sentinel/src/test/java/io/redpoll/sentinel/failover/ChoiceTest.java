@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ChoiceTest {
-    private static final MasterSelection.Electorate LED = new MasterSelection.Electorate(3, 1, "m", true, true);
+    private static final MasterSelection.Electorate HAD_MASTER = new MasterSelection.Electorate(3, 1, "m", true, true);
     private static final MasterSelection.Electorate NEW = new MasterSelection.Electorate(3, 1, "m", false, true);
 
     @Test
@@ -46,7 +46,7 @@ class ChoiceTest {
     void replicaWithPriorityZeroDoesNotReplaceTheMaster() {
         var excluded = prioritized("a", 900, 0);
         assertEquals("b", choose(excluded, reply("b", 3, 100)));
-        assertTrue(MasterSelection.among(List.of(excluded), LED).isEmpty());
+        assertTrue(MasterSelection.among(List.of(excluded), HAD_MASTER).isEmpty());
         assertEquals("m", choose(excluded, prioritized("m", 900, 0)));
     }
 
@@ -77,7 +77,7 @@ class ChoiceTest {
     void nodeThatHasNotCaughtUpNeverWins() {
         var half = reply("b", 3, 900).toBuilder().setCaughtUp(false).build();
         assertEquals("a", choose(reply("a", 3, 100), half));
-        assertTrue(MasterSelection.among(List.of(half), LED).isEmpty());
+        assertTrue(MasterSelection.among(List.of(half), HAD_MASTER).isEmpty());
     }
 
     /// The node that does not answer may have the only copy of an acknowledged write.
@@ -96,7 +96,7 @@ class ChoiceTest {
         assertEquals("m", choose(master, reply("a", 3, 100)));
         assertEquals("a", choose(master, reply("a", 3, 500)));
         assertEquals("b", choose(fromFile("b", 600, 1), master, reply("a", 3, 100)));
-        assertTrue(MasterSelection.among(List.of(master), LED).isEmpty(), "a silent replica may have more");
+        assertTrue(MasterSelection.among(List.of(master), HAD_MASTER).isEmpty(), "a silent replica may have more");
     }
 
     @Test
@@ -113,7 +113,7 @@ class ChoiceTest {
                 "m",
                 MasterSelection.among(List.of(other, empty), NEW).orElseThrow().getNodeId());
         assertTrue(MasterSelection.among(List.of(other), NEW).isEmpty());
-        assertTrue(MasterSelection.among(List.of(other, empty), LED).isEmpty());
+        assertTrue(MasterSelection.among(List.of(other, empty), HAD_MASTER).isEmpty());
     }
 
     @Test
@@ -121,8 +121,9 @@ class ChoiceTest {
         var replies = Stream.of(reply("m", 0, 0), reply("a", 2, 50), reply("b", 2, 40))
                 .map(reply -> reply.toBuilder().setCaughtUp(false).build())
                 .toList();
-        assertEquals("a", MasterSelection.among(replies, LED).orElseThrow().getNodeId());
-        assertTrue(MasterSelection.among(replies.subList(0, 2), LED).isEmpty());
+        assertEquals(
+                "a", MasterSelection.among(replies, HAD_MASTER).orElseThrow().getNodeId());
+        assertTrue(MasterSelection.among(replies.subList(0, 2), HAD_MASTER).isEmpty());
     }
 
     @Test
@@ -157,7 +158,7 @@ class ChoiceTest {
     }
 
     private static String choose(PromiseReply... replies) {
-        return MasterSelection.among(List.of(replies), LED).orElseThrow().getNodeId();
+        return MasterSelection.among(List.of(replies), HAD_MASTER).orElseThrow().getNodeId();
     }
 
     private static PromiseReply prioritized(String id, long offset, int priority) {

@@ -21,8 +21,8 @@ class DiagnosisTest {
 
     @Test
     void masterThatIsActiveInItsEpochIsHealthy() {
-        assertEquals(Diagnosis.WELL, diagnose(5, leads(5), follows(5)));
-        assertEquals(Diagnosis.WELL, diagnose(5, leads(5), Verdict.UNKNOWN));
+        assertEquals(Diagnosis.WELL, diagnose(5, activeMaster(5), follows(5)));
+        assertEquals(Diagnosis.WELL, diagnose(5, activeMaster(5), Verdict.UNKNOWN));
     }
 
     @Test
@@ -42,7 +42,7 @@ class DiagnosisTest {
         assertEquals(Diagnosis.AWAIT_MASTER, diagnose(5, OBJECTIVELY_DOWN, follows(4)));
         var copying = complete(4).setCaughtUp(false).setInFullSync(true);
         assertEquals(Diagnosis.AWAIT_MASTER, diagnose(5, OBJECTIVELY_DOWN, seen(copying)));
-        assertEquals(Diagnosis.FAIL_OVER, diagnose(6, OBJECTIVELY_DOWN, follows(5)), "it has not led in epoch 6");
+        assertEquals(Diagnosis.FAIL_OVER, diagnose(6, OBJECTIVELY_DOWN, follows(5)), "it was not promoted in epoch 6");
     }
 
     @Test
@@ -97,26 +97,26 @@ class DiagnosisTest {
 
     @Test
     void masterOfAnOlderEpochCountsAsInactive() {
-        assertEquals(Diagnosis.ELECT, diagnose(6, leads(5), follows(5)));
+        assertEquals(Diagnosis.ELECT, diagnose(6, activeMaster(5), follows(5)));
     }
 
     @Test
     void replicaThatIsMasterOfANewerEpochCausesAnElection() {
-        assertEquals(Diagnosis.ELECT, diagnose(5, leads(5), leads(6)));
-        assertEquals(Diagnosis.WELL, diagnose(5, leads(5), leads(4)));
+        assertEquals(Diagnosis.ELECT, diagnose(5, activeMaster(5), activeMaster(6)));
+        assertEquals(Diagnosis.WELL, diagnose(5, activeMaster(5), activeMaster(4)));
     }
 
     /// In a cluster only sentinels begin epochs, so the replica is the newer master. A monitored node may have
     /// begun one because of REPLICAOF NO ONE.
     @Test
     void monitoredMasterIsKeptIfAReplicaIsMasterOfANewerEpoch() {
-        assertEquals(Diagnosis.KEEP_MASTER, diagnose(true, 5, leads(5), leads(6)));
-        assertEquals(Diagnosis.ELECT, diagnose(true, 5, follows(5), leads(6)));
+        assertEquals(Diagnosis.KEEP_MASTER, diagnose(true, 5, activeMaster(5), activeMaster(6)));
+        assertEquals(Diagnosis.ELECT, diagnose(true, 5, follows(5), activeMaster(6)));
     }
 
     @Test
     void newerEpochOfTheMasterIsAdopted() {
-        assertEquals(Diagnosis.ADOPT, diagnose(0, leads(3), follows(3)));
+        assertEquals(Diagnosis.ADOPT, diagnose(0, activeMaster(3), follows(3)));
     }
 
     private static Diagnosis diagnose(long epoch, Verdict master, Verdict replica) {
@@ -141,7 +141,7 @@ class DiagnosisTest {
                 Authority.FULL);
     }
 
-    private static Verdict leads(long epoch) {
+    private static Verdict activeMaster(long epoch) {
         return seen(Role.MASTER, epoch);
     }
 
