@@ -99,8 +99,9 @@ record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
         if (!others.isEmpty()) {
             return this;
         }
-        events.note("waits for cluster-cli sentinels attach, which tells this sentinel the cluster that it belongs to."
-                + " To begin another group instead, stop it and remove " + directory.resolve(FILE));
+        events.notice(
+                "waits for cluster-cli sentinels attach, which tells this sentinel the cluster that it belongs to."
+                        + " To begin another group instead, stop it and remove " + directory.resolve(FILE));
         var assigned = new CompletableFuture<AssignedGroup>();
         var waiting = new Waiting(self, others -> {
             var group = new AssignedGroup(self, others);

@@ -76,10 +76,10 @@ public final class ControlPlane implements AutoCloseable {
     private @Nullable ScheduledFuture<?> next;
 
     /// When [#tick()] may run again. Used only by the event loop.
-    private long restUntilNs = clock.nowNs();
+    private long pauseUntilNs = clock.nowNs();
 
     /// Whether [#tickSoon()] was called since the last run began.
-    private final AtomicBoolean hasNews = new AtomicBoolean();
+    private final AtomicBoolean isTickRequested = new AtomicBoolean();
 
     /// Creates everything. The sentinel is in no group until [#start()].
     ///
@@ -218,7 +218,7 @@ public final class ControlPlane implements AutoCloseable {
         if (closed) {
             return;
         }
-        hasNews.set(false);
+        isTickRequested.set(false);
         long pauseNs = BUSY_PAUSE_NS;
         try {
             endIfRemoved();
@@ -229,9 +229,9 @@ public final class ControlPlane implements AutoCloseable {
             boolean isBusy = supervisors.tick();
             pauseNs = isBusy ? Math.min(pauseNs, BUSY_PAUSE_NS) : pauseNs;
         } catch (RuntimeException | Error failure) { // an Error may pass, such as a lack of threads
-            events.note("nodes could not be checked, trying again: " + failure);
+            events.notice("nodes could not be checked, trying again: " + failure);
         }
-        restUntilNs =
+        pauseUntilNs =
                 clock.nowNs() + PAUSE_NS_PER_SHARD * group.state().shards().size();
         next = channels.loop().schedule(this::tick, pauseNs, TimeUnit.NANOSECONDS);
     }
@@ -250,21 +250,21 @@ public final class ControlPlane implements AutoCloseable {
     private void endIfRemoved() {
         if (!isRemoved && group.state().hasCluster() && membership.wasRemoved()) {
             isRemoved = true;
-            events.note("this sentinel is no longer in the group, and sends nodes to the others");
+            events.notice("this sentinel is no longer in the group, and sends nodes to the others");
             watchers.end();
         }
     }
 
     /// Something has changed: runs now instead of at the next regular time.
     private void tickSoon() {
-        if (hasNews.getAndSet(true)) {
+        if (isTickRequested.getAndSet(true)) {
             return;
         }
         channels.loop().execute(() -> {
             var planned = next;
-            long restNs = Math.max(0, restUntilNs - clock.nowNs());
-            if (planned != null && planned.getDelay(TimeUnit.NANOSECONDS) > restNs && planned.cancel(false)) {
-                next = channels.loop().schedule(this::tick, restNs, TimeUnit.NANOSECONDS);
+            long remainingPauseNs = Math.max(0, pauseUntilNs - clock.nowNs());
+            if (planned != null && planned.getDelay(TimeUnit.NANOSECONDS) > remainingPauseNs && planned.cancel(false)) {
+                next = channels.loop().schedule(this::tick, remainingPauseNs, TimeUnit.NANOSECONDS);
             }
         });
     }

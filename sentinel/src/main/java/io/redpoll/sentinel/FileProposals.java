@@ -46,7 +46,7 @@ record FileProposals(SentinelConfig config, Events events, FileUpdates updates) 
                 propose(group, master, ControlEntry.newBuilder().setMonitor(monitor));
                 group.state()
                         .shard(master.name())
-                        .ifPresent(shard -> events.tell(
+                        .ifPresent(shard -> events.publish(
                                 "+monitor",
                                 shard,
                                 shard.master(),
@@ -59,7 +59,7 @@ record FileProposals(SentinelConfig config, Events events, FileUpdates updates) 
     private void propose(ControlGroup group, MasterDirectives master, ControlEntry.Builder entry) throws IOException {
         var outcome = group.propose(entry);
         if (!outcome.getAccepted()) {
-            events.note("the file's " + master.name() + " is refused: " + outcome.getReason());
+            events.notice("the file's " + master.name() + " is refused: " + outcome.getReason());
         }
     }
 }

@@ -38,38 +38,38 @@ record GroupSearch(List<HostAndPort> others, List<HostAndPort> leaving, RpcChann
 
     /// How long a sentinel without data waits for others that do not answer. If all sentinels lost power at the same
     /// time, those with data should be running again by then.
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long SILENT_WAIT_NS = TimeUnit.SECONDS.toNanos(10);
 
     /// The same for others whose machines accept the connection, so that they are running.
-    private static final long SLOW_PATIENCE_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long SLOW_WAIT_NS = TimeUnit.SECONDS.toNanos(60);
 
     /// How long a member may be silent before it is removed from the group.
-    private static final int GONE_MS = 10_000;
+    private static final int REMOVAL_TIMEOUT_MS = 10_000;
 
     /// Waits until a sentinel knows the members of the group, or until all others have answered that they are new.
     ///
     /// @param mayBeFirstStart whether the others may not have started yet. If so, they count as new after a while
     /// @return empty if there is no group yet
     List<Peer> await(Events events, boolean mayBeFirstStart, WaitLimit limit) throws IOException, InterruptedException {
-        var unheard = new LinkedHashSet<>(others);
+        var unanswered = new LinkedHashSet<>(others);
         long beganNs = System.nanoTime();
         while (true) {
             var slow = ConcurrentHashMap.<HostAndPort>newKeySet();
             var answers = ask(other -> peers(reply(other, ANSWER_MS_MAX, () -> slow.add(other))));
             answers.forEach((member, peers) -> {
                 if (peers.isEmpty()) {
-                    unheard.remove(member);
+                    unanswered.remove(member);
                 }
             });
-            if (unheard.isEmpty()) {
+            if (unanswered.isEmpty()) {
                 return List.of();
             }
             var group = group(answers);
             if (!group.isEmpty()) {
                 return group;
             }
-            if (mayBeFirstStart && System.nanoTime() - beganNs > (slow.isEmpty() ? PATIENCE_NS : SLOW_PATIENCE_NS)) {
-                events.note("creates a new group without an answer from " + unheard
+            if (mayBeFirstStart && System.nanoTime() - beganNs > (slow.isEmpty() ? SILENT_WAIT_NS : SLOW_WAIT_NS)) {
+                events.notice("creates a new group without an answer from " + unanswered
                         + ". That is normal if they have never run");
                 return List.of();
             }
@@ -83,7 +83,7 @@ record GroupSearch(List<HostAndPort> others, List<HostAndPort> leaving, RpcChann
     List<Peer> awaitGroup(Events events) throws InterruptedException {
         var group = group(ask());
         if (group.isEmpty()) {
-            events.note("Waiting for one of " + others + " to answer, to join their group");
+            events.notice("Waiting for one of " + others + " to answer, to join their group");
         }
         while (group.isEmpty()) {
             Thread.sleep(PAUSE_MS);
@@ -135,7 +135,8 @@ record GroupSearch(List<HostAndPort> others, List<HostAndPort> leaving, RpcChann
     /// Whether a member of the group may be replaced: it is leaving, or it is not configured and does not answer.
     boolean isGone(HostAndPort member) {
         return leaving.contains(member)
-                || (!others.contains(member) && reply(member, GONE_MS, () -> {}).isEmpty());
+                || (!others.contains(member)
+                        && reply(member, REMOVAL_TIMEOUT_MS, () -> {}).isEmpty());
     }
 
     /// The other sentinels that are running and are in no group, ordered by address.

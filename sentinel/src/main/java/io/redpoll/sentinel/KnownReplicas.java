@@ -92,7 +92,7 @@ record KnownReplicas(Map<String, List<HostAndPort>> configured, ControlPlane pla
                 .addAllReplicas(replicas);
         try {
             if (plane.group().propose(ControlEntry.newBuilder().setLearn(learn)).getAccepted()) {
-                events.note(shard.name() + " is down, and its replicas are those of sentinel known-replica");
+                events.notice(shard.name() + " is down, and its replicas are those of sentinel known-replica");
             }
         } catch (IOException noMajority) {
             // The next round tries again.

@@ -66,7 +66,7 @@ final class Membership implements StateListener, AutoCloseable {
     private boolean isStarted;
     private boolean isNew;
     private boolean hasJoined;
-    private boolean hasGreeted;
+    private boolean hasIntroducedItself;
     private String lastWarning = "";
     private List<List<String>> checkedHosts = List.of();
     private long checkedAtNs = System.nanoTime();
@@ -95,13 +95,13 @@ final class Membership implements StateListener, AutoCloseable {
 
     /// Does all that needs no other sentinel.
     void prepare() throws IOException, InterruptedException {
-        group.directory().setAsideIfDamaged().ifPresent(events::note);
+        group.directory().setAsideIfDamaged().ifPresent(events::notice);
         if (group.directory().hasData()) {
             try {
                 startRaft();
                 return;
             } catch (DamagedLogException damaged) {
-                events.note(group.directory().setAside(String.valueOf(damaged.getMessage())));
+                events.notice(group.directory().setAside(String.valueOf(damaged.getMessage())));
             }
         }
         if (initial.isDiscovered()) {
@@ -151,7 +151,7 @@ final class Membership implements StateListener, AutoCloseable {
                 changes.drainPermits();
                 step();
                 // A member that is removed gets no more changes, so one that may join again must keep looking.
-                if (hasGreeted
+                if (hasIntroducedItself
                         && !initial.isDiscovered()
                         && group.state().shards().stream().noneMatch(Shard::plain)) {
                     changes.acquire();
@@ -173,15 +173,15 @@ final class Membership implements StateListener, AutoCloseable {
             if (hasJoined || !isNew) {
                 discovery.run();
             }
-            if (initial.isDiscovered() ? group.leader().isPresent() : !hasGreeted) {
+            if (initial.isDiscovered() ? group.leader().isPresent() : !hasIntroducedItself) {
                 introduce();
             }
         } catch (IOException | RuntimeException failed) {
             var reason = String.valueOf(failed.getMessage());
-            boolean isWorthTelling = group.isUnknownToLeader() || failed instanceof RuntimeException;
-            if (!isClosed && isWorthTelling && !lastWarning.equals(reason)) {
+            boolean shouldLog = group.isUnknownToLeader() || failed instanceof RuntimeException;
+            if (!isClosed && shouldLog && !lastWarning.equals(reason)) {
                 lastWarning = reason;
-                events.note("not in the group yet: " + reason);
+                events.notice("not in the group yet: " + reason);
             }
         }
     }
@@ -207,7 +207,7 @@ final class Membership implements StateListener, AutoCloseable {
                 .find(group.self(), members, nodes)
                 .filter(address -> !address.equals(group.self()))
                 .ifPresent(address -> {
-                    events.note("This sentinel announces itself as " + address);
+                    events.notice("This sentinel announces itself as " + address);
                     group.announce(address);
                     locateSoon();
                 });
@@ -241,7 +241,7 @@ final class Membership implements StateListener, AutoCloseable {
                 throw new IOException(outcome.getReason());
             }
         }
-        if (hasGreeted) {
+        if (hasIntroducedItself) {
             return;
         }
         if (isNew) {
@@ -250,10 +250,10 @@ final class Membership implements StateListener, AutoCloseable {
         if (!hasJoined) {
             hasJoined = true;
             wasAccepted = true;
-            events.note("Joined the group of " + group.members().size() + " sentinels");
+            events.notice("Joined the group of " + group.members().size() + " sentinels");
         }
         onJoined.joined(group);
-        hasGreeted = true;
+        hasIntroducedItself = true;
     }
 
     /// Joins the group and replaces the members that are down and not in this sentinel's list.
@@ -280,7 +280,7 @@ final class Membership implements StateListener, AutoCloseable {
                     .orElseThrow(() -> new IOException("waiting for a third sentinel")));
         }
         group.changeMembers(existing, next);
-        events.note("joined the group with a new data directory");
+        events.notice("joined the group with a new data directory");
     }
 
     /// Returns the members of the existing group. If the group still lists a former sentinel at this address, which has
@@ -305,7 +305,7 @@ final class Membership implements StateListener, AutoCloseable {
             } catch (IOException noMajority) {
                 if (lastWarning.isEmpty()) {
                     lastWarning = String.valueOf(noMajority.getMessage());
-                    events.note(
+                    events.notice(
                             "this sentinel has lost its data and waits until the others can accept it: " + lastWarning);
                 }
                 Thread.sleep(RETRY_MS);
@@ -390,7 +390,7 @@ final class Membership implements StateListener, AutoCloseable {
                 group.propose(ControlEntry.newBuilder().setJoin(self.get()));
             }
         } catch (IOException noMajority) {
-            events.note(
+            events.notice(
                     "this sentinel is missing in the cluster map until it is restarted: " + noMajority.getMessage());
         }
     }

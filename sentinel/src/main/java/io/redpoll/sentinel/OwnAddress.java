@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 
 /// Finds the address at which other sentinels reach this one.
 final class OwnAddress {
-    private static final int SOME_PORT = 6379;
+    private static final int ROUTE_PROBE_PORT = 6379;
 
     private OwnAddress() {}
 
@@ -93,7 +93,7 @@ final class OwnAddress {
     private static Optional<Route> route(SentinelConfig config, String host, long deadlineNs) {
         int timeoutMs = (int) TimeUnit.NANOSECONDS.toMillis(deadlineNs - System.nanoTime());
         try (var socket = new DatagramSocket()) {
-            var destination = HostLookups.MEMBERS.resolve(host, SOME_PORT, Math.max(0, timeoutMs));
+            var destination = HostLookups.MEMBERS.resolve(host, ROUTE_PROBE_PORT, Math.max(0, timeoutMs));
             socket.connect(destination);
             var source = socket.getLocalAddress();
             if (source.isLoopbackAddress() || source.isAnyLocalAddress() || needsScope(source)) {

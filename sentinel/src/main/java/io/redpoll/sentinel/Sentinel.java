@@ -56,7 +56,7 @@ public final class Sentinel implements AutoCloseable {
     private static final String USAGE = "Usage: redpoll-sentinel /path/to/sentinel.conf [--directive value …]";
 
     /// Texts that the program prints instead of starting the server, keyed by the first command-line argument.
-    private static final Map<String, String> INFORMATION =
+    private static final Map<String, String> HELP_TEXTS =
             Map.of("-v", Version.LINE, "--version", Version.LINE, "-h", USAGE, "--help", USAGE);
 
     private final @Nullable MonitoringPort monitoring;
@@ -230,8 +230,8 @@ public final class Sentinel implements AutoCloseable {
     public static void main(String[] arguments) {
         DnsCacheSettings.forgetUnknownNames();
         Cores.limitPools();
-        if (arguments.length > 0 && INFORMATION.containsKey(arguments[0])) {
-            System.out.println(INFORMATION.get(arguments[0]));
+        if (arguments.length > 0 && HELP_TEXTS.containsKey(arguments[0])) {
+            System.out.println(HELP_TEXTS.get(arguments[0]));
             return;
         }
         var file = new SentinelFile();

@@ -86,7 +86,7 @@ class ChannelLimitsTest {
                 public void answered(OpinionsReply reply) {}
 
                 @Override
-                public void broke(boolean refused) {
+                public void onDisconnect(boolean refused) {
                     breaks.release();
                 }
             });

@@ -285,9 +285,9 @@ class ControlPlaneTest {
         replica.kill();
         master.write(100);
         master.kill();
-        Await.until("both are down", () -> sentinels.allMiss(master) && sentinels.allMiss(replica));
+        Await.until("both are down", () -> sentinels.allSeeDown(master) && sentinels.allSeeDown(replica));
         replica.start();
-        Await.until("all sentinels see the replica", () -> sentinels.allHear(replica));
+        Await.until("all sentinels see the replica", () -> sentinels.allSeeUp(replica));
         master.start();
         Await.until("the master is active", () -> master.isMaster() && master.epoch() > 1);
         assertFalse(replica.isMaster());

@@ -37,7 +37,7 @@ import java.util.stream.Collectors;
 /// Real nodes and complete sentinels in this process. Sentinels are known by their ports.
 final class Deployment implements AutoCloseable {
     /// Long enough for a second attempt to enter a group.
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(30);
 
     /// All log lines of all sentinels.
     final Collection<String> log = new ConcurrentLinkedQueue<>();
@@ -158,7 +158,7 @@ final class Deployment implements AutoCloseable {
     }
 
     /// Sends a command to each running sentinel in turn.
-    void tellEach(String command, String reply) throws IOException {
+    void sendToEach(String command, String reply) throws IOException {
         for (int port : running()) {
             assertEquals(reply, ask(port, command), command);
         }
@@ -172,7 +172,7 @@ final class Deployment implements AutoCloseable {
     }
 
     static void await(int port, String command, String text) {
-        Await.met(PATIENCE, () -> {
+        Await.met(WAIT_MAX, () -> {
             var reply = ask(port, command);
             return reply.contains(text) ? null : text + " from " + port + " in " + reply;
         });
@@ -180,7 +180,7 @@ final class Deployment implements AutoCloseable {
 
     /// Waits until the running sentinels are the members of one group, and list no others.
     void awaitOneGroup() {
-        Await.met(PATIENCE, () -> {
+        Await.met(WAIT_MAX, () -> {
             var views = running().stream().map(Deployment::group).toList();
             var members = views.stream().map(GroupReply::getSelf).collect(Collectors.toSet());
             return views.stream()

@@ -199,11 +199,11 @@ class FailoverCommandsTest {
         await(sentinel, check, master + " refuses this sentinel: NOAUTH Authentication required. Set " + advice);
         assertEquals(1, all.countInLog("Set " + advice));
 
-        all.tellEach("SENTINEL SET mymaster auth-user watcher auth-pass other", "+OK");
+        all.sendToEach("SENTINEL SET mymaster auth-user watcher auth-pass other", "+OK");
         await(sentinel, check, "'replicaof' command. Check " + advice);
         Await.until("the log says it", () -> all.countInLog("'replicaof' command. Check " + advice) > 0);
 
-        all.tellEach("SENTINEL SET mymaster auth-user default auth-pass secret", "+OK");
+        all.sendToEach("SENTINEL SET mymaster auth-user default auth-pass secret", "+OK");
         await(sentinel, check, replica + " refuses this sentinel: WRONGPASS");
 
         try (var client = new RespClient(replica)) {

@@ -130,10 +130,10 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
 
     /// Simulates a restart without an append-only file: the node has the keys of its last snapshot, but does not know
     /// how old they are.
-    synchronized void loadSnapshot(long keysInIt) {
+    synchronized void loadSnapshot(long keyCount) {
         position = Position.getDefaultInstance();
         caughtUp = false;
-        keys = keysInIt;
+        keys = keyCount;
     }
 
     /// Makes the node a standalone master, as by its own configuration.

@@ -73,12 +73,12 @@ class GroupFormationTest {
         all.awaitOneGroup();
 
         all.stop(ports.subList(3, 5));
-        all.tellEach("SENTINEL RESET *", ":1");
+        all.sendToEach("SENTINEL RESET *", ":1");
         all.awaitOneGroup();
 
         all.stop(ports.subList(1, 3));
         all.awaitEach("SENTINEL CKQUORUM mymaster", "to reach the majority");
-        all.tellEach("SENTINEL RESET *", ":1");
+        all.sendToEach("SENTINEL RESET *", ":1");
         all.awaitOneGroup();
         all.awaitEach("SENTINEL CKQUORUM mymaster", "+OK 1 usable");
         all.awaitEach("SENTINEL REPLICAS mymaster", "master-link-status, $ok");
@@ -94,7 +94,7 @@ class GroupFormationTest {
         all.replicaOf(master, " --requirepass secret --masterauth secret");
         int placeholder = Ports.take();
         var ports = all.sentinels(3, monitoring(placeholder, 2));
-        all.tellEach("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "[$127.0.0.1, $" + placeholder + "]");
+        all.sendToEach("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "[$127.0.0.1, $" + placeholder + "]");
         var monitor = "SENTINEL MONITOR mymaster 127.0.0.1 " + master + " 2";
         var commands = List.of("SENTINEL REMOVE mymaster", monitor, "SENTINEL SET mymaster auth-pass secret");
 
@@ -108,12 +108,12 @@ class GroupFormationTest {
             all.awaitEach("INFO sentinel", master + ",slaves=1,sentinels=3");
         }
 
-        all.tellEach("SENTINEL REMOVE mymaster", "+OK");
-        all.tellEach("SENTINEL REMOVE mymaster", "-ERR No such master with that name");
-        all.tellEach(monitor, "+OK");
-        all.tellEach(monitor, "-ERR Duplicate master name");
-        all.tellEach("SENTINEL SET mymaster auth-pass secret", "+OK");
-        all.tellEach("SENTINEL RESET *", ":1");
+        all.sendToEach("SENTINEL REMOVE mymaster", "+OK");
+        all.sendToEach("SENTINEL REMOVE mymaster", "-ERR No such master with that name");
+        all.sendToEach(monitor, "+OK");
+        all.sendToEach(monitor, "-ERR Duplicate master name");
+        all.sendToEach("SENTINEL SET mymaster auth-pass secret", "+OK");
+        all.sendToEach("SENTINEL RESET *", ":1");
         all.awaitEach("INFO sentinel", master + ",slaves=1,sentinels=3");
         all.awaitOneGroup();
     }

@@ -63,7 +63,7 @@ class SentinelReplacementTest {
         all.awaitOneGroup();
 
         all.stop(List.of(port));
-        all.tellEach("SENTINEL RESET mymaster", ":1");
+        all.sendToEach("SENTINEL RESET mymaster", ":1");
         all.awaitOneGroup();
         all.sentinel(port, "same-address", options);
         all.awaitOneGroup();
@@ -78,7 +78,7 @@ class SentinelReplacementTest {
         all.awaitOneGroup();
         assertEquals("+OK", ask(port, "SENTINEL REMOVE mymaster"));
         all.stop(List.of(port));
-        all.tellEach("SENTINEL RESET *", ":0");
+        all.sendToEach("SENTINEL RESET *", ":0");
         assertEquals("+OK", ask(all.running().getFirst(), "SENTINEL MONITOR mymaster 127.0.0.1 " + master + " 2"));
         all.awaitOneGroup();
 
@@ -97,7 +97,7 @@ class SentinelReplacementTest {
         all.awaitOneGroup();
         assertEquals("+OK", ask(port, "SENTINEL MONITOR other 127.0.0.1 " + all.node("") + " 2"));
         all.stop(List.of(port));
-        all.tellEach("SENTINEL RESET mymaster", ":1");
+        all.sendToEach("SENTINEL RESET mymaster", ":1");
         assertEquals("+OK", ask(all.running().getFirst(), "SENTINEL REMOVE other"));
 
         all.sentinel(port, "removed", "");

@@ -176,7 +176,7 @@ class SilentMasterTest {
                             master.suspend();
                             Await.until("an election", () -> sentinels.count("+try-failover master shard-1") > 0);
                             master.resume();
-                            Await.until("the master is back", () -> sentinels.allHear(master));
+                            Await.until("the master is back", () -> sentinels.allSeeUp(master));
                         });
         Await.until("it is dropped", () -> sentinels.count("-failover-abort-master-is-back master shard-1") > 0);
         assertTrue(master.isMaster());
@@ -203,7 +203,7 @@ class SilentMasterTest {
         master.write(100);
         replica.beforePromise(() -> {
             master.resume();
-            Await.until("the master is back", () -> sentinels.allHear(master));
+            Await.until("the master is back", () -> sentinels.allSeeUp(master));
         });
         master.suspend();
         Await.until("the next epoch", () -> master.epoch() > epoch || replica.isMaster());
@@ -217,7 +217,7 @@ class SilentMasterTest {
         replica.linkDownMs(TimeUnit.HOURS.toMillis(1));
         awaitSeen(replica, status -> status.getLinkDownMs() > 0);
         master.kill();
-        Await.until("the master is down", () -> sentinels.allMiss(master));
+        Await.until("the master is down", () -> sentinels.allSeeDown(master));
         otherMaster.kill();
         Await.until("a later failover of the other shard", otherReplica::isMaster);
         master.start();

@@ -223,13 +223,13 @@ final class TestSentinels implements AutoCloseable {
     }
 
     /// Whether the node is down for every sentinel.
-    boolean allMiss(FakeNode node) {
+    boolean allSeeDown(FakeNode node) {
         return running.values().stream()
                 .allMatch(sentinel -> sentinel.health().down().contains(node.id()));
     }
 
     /// Whether the node is up for every sentinel.
-    boolean allHear(FakeNode node) {
+    boolean allSeeUp(FakeNode node) {
         return running.values().stream()
                 .noneMatch(sentinel -> sentinel.health().down().contains(node.id()));
     }

@@ -160,7 +160,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
         }
         var sinceNs = awaitingSinceNs;
         boolean isAwaitedInVain = sinceNs != null && world.nowNs() - sinceNs > RETURN_NS_MAX;
-        if (diagnosis == Diagnosis.WELL) {
+        if (diagnosis == Diagnosis.HEALTHY) {
             settle(shard);
         }
         if (diagnosis == Diagnosis.ELECT || diagnosis == Diagnosis.FAIL_OVER || isAwaitedInVain) {

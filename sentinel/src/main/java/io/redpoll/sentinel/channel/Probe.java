@@ -14,9 +14,9 @@ public interface Probe extends AutoCloseable {
         /// Called when the connection has failed or ended. The next request opens a new one.
         ///
         /// @param refused whether the peer's machine answers but no process listens on the port
-        void broke(boolean refused);
+        void onDisconnect(boolean refused);
 
-        /// Called before [#broke] if the peer is running, but refuses this sentinel.
+        /// Called before [#onDisconnect] if the peer is running, but refuses this sentinel.
         ///
         /// @param reason names the directive to change
         default void misconfigured(String reason) {}

@@ -56,15 +56,15 @@ final class RespProbe implements Probe {
 
     @Override
     public void ask() {
-        var today = directives.get();
-        if (connection != null && !connection.hasLoginOf(today)) {
+        var current = directives.get();
+        if (connection != null && !connection.hasLoginOf(current)) {
             close(); // a master may be monitored shortly before its password is known
         }
         var open = connection;
         if (open == null) {
-            var begun = new Connection(today);
-            connection = begun;
-            begun.start();
+            var opened = new Connection(current);
+            connection = opened;
+            opened.start();
         } else if (open.channel != null) {
             open.send(question.get());
         }
@@ -106,7 +106,7 @@ final class RespProbe implements Probe {
             var _ = lookup.whenCompleteAsync(
                     (addresses, failure) -> {
                         if (failure != null) {
-                            broke(false);
+                            onDisconnect(false);
                         } else if (connection == this) {
                             connect(addresses.getFirst());
                         }
@@ -126,14 +126,16 @@ final class RespProbe implements Probe {
                     .clone()
                     .handler(new ChannelInitializer<>() {
                         @Override
-                        protected void initChannel(Channel beginning) {
+                        protected void initChannel(Channel newChannel) {
                             var encrypted = tls.toServers();
                             if (encrypted != null) {
-                                beginning.pipeline().addLast(HandshakeBackoff.PROCESS.newHandler());
-                                beginning.pipeline().addLast(new KeyUpdateLimit(), HandshakeLimit.outgoing());
-                                beginning.pipeline().addLast(new JdkSslHandler(encrypted.newEngine(beginning.alloc())));
+                                newChannel.pipeline().addLast(HandshakeBackoff.PROCESS.newHandler());
+                                newChannel.pipeline().addLast(new KeyUpdateLimit(), HandshakeLimit.outgoing());
+                                newChannel
+                                        .pipeline()
+                                        .addLast(new JdkSslHandler(encrypted.newEngine(newChannel.alloc())));
                             }
-                            beginning.pipeline().addLast(decoder, Connection.this);
+                            newChannel.pipeline().addLast(decoder, Connection.this);
                         }
                     })
                     .connect(address, port)
@@ -143,7 +145,7 @@ final class RespProbe implements Probe {
         private void connected(ChannelFuture connecting) {
             if (!connecting.isSuccess()) {
                 // Without a socket, Netty reports the failure on another thread.
-                bootstrap.config().group().execute(() -> broke(RpcChannels.isRefused(connecting.cause())));
+                bootstrap.config().group().execute(() -> onDisconnect(RpcChannels.isRefused(connecting.cause())));
                 return;
             }
             if (connection != this) {
@@ -169,10 +171,10 @@ final class RespProbe implements Probe {
             }
         }
 
-        private void broke(boolean refused) {
+        private void onDisconnect(boolean refused) {
             if (connection == this) {
                 connection = null;
-                listener.broke(refused);
+                listener.onDisconnect(refused);
             }
         }
 
@@ -188,7 +190,7 @@ final class RespProbe implements Probe {
 
         @Override
         public void channelInactive(ChannelHandlerContext context) {
-            broke(false);
+            onDisconnect(false);
         }
 
         @Override

@@ -62,7 +62,7 @@ import org.jspecify.annotations.Nullable;
 public final class RpcChannels implements Probes, AutoCloseable {
     /// How many connections to sentinels outside the group may be open. Any client of a monitored master can name its
     /// own server in a hello message, and one such connection can take a few megabytes.
-    public static final int STRANGERS_MAX = 4;
+    public static final int NON_MEMBER_CONNECTIONS_MAX = 4;
 
     /// How long a closed connection to such a sentinel may take to end.
     private static final int CLOSE_MS_MAX = 3_000;
@@ -118,7 +118,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private record Open(PeerLogin login, ManagedChannel channel, long usedAtNs) {}
 
     private final Map<String, Open> byAddress = new ConcurrentHashMap<>();
-    private final Semaphore strangers = new Semaphore(STRANGERS_MAX, true);
+    private final Semaphore nonMemberConnections = new Semaphore(NON_MEMBER_CONNECTIONS_MAX, true);
 
     /// Limit the requests of all nodes together. They are separate, because hand-overs must not hold up leases.
     private final Semaphore allGrants = new Semaphore(StateLimits.PROCESS.nodesMax());
@@ -156,8 +156,8 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     /// Sets who decides on the write leases of masters.
-    public void leases(Leases decider) {
-        leases = decider;
+    public void leases(Leases grantor) {
+        leases = grantor;
     }
 
     /// Sets what happens if a master asks to be replaced before it stops.
@@ -216,18 +216,18 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     /// Asks for the group at an address over a connection of its own, so that nothing stays of a forged address.
     ///
-    /// @param deadlineMs counts from when it is this caller's turn, see [#STRANGERS_MAX]
+    /// @param deadlineMs counts from when it is this caller's turn, see [#NON_MEMBER_CONNECTIONS_MAX]
     /// @throws StatusRuntimeException if no sentinel answers there
     public GroupReply askForGroup(String host, int port, GroupRequest request, int deadlineMs) {
         try {
             if (isMember(host, port)) {
                 return askOnce(host, port, request, deadlineMs);
             }
-            strangers.acquire();
+            nonMemberConnections.acquire();
             try {
                 return askOnce(host, port, request, deadlineMs);
             } finally {
-                strangers.release();
+                nonMemberConnections.release();
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
@@ -295,42 +295,42 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     }
 
                     @Override
-                    public void broke(boolean refused) {
-                        listener.broke(refused);
+                    public void onDisconnect(boolean refused) {
+                        listener.onDisconnect(refused);
                     }
                 });
     }
 
-    private void runOrDrop(Semaphore ofNode, Semaphore ofAll, Runnable request) {
-        if (!ofNode.tryAcquire()) {
+    private void runOrDrop(Semaphore nodePermits, Semaphore totalPermits, Runnable request) {
+        if (!nodePermits.tryAcquire()) {
             return;
         }
-        if (!ofAll.tryAcquire()) {
-            ofNode.release();
+        if (!totalPermits.tryAcquire()) {
+            nodePermits.release();
             return;
         }
         threads.execute(() -> {
             try {
                 request.run();
             } finally {
-                ofAll.release();
-                ofNode.release();
+                totalPermits.release();
+                nodePermits.release();
             }
         });
     }
 
     private StatusRequest statusRequest(Shard shard, NodeEntry node) {
         var request = StatusRequest.newBuilder().setSentinel(self.get());
-        var decider = leases;
-        if (decider != null) {
-            decider.terms(shard, node.getId()).ifPresent(request::setLeaseTerms);
+        var grantor = leases;
+        if (grantor != null) {
+            grantor.terms(shard, node.getId()).ifPresent(request::setLeaseTerms);
         }
         return request.build();
     }
 
     private void grantLease(Supplier<Shard> shard, NodeEntry master, long fromNs) {
-        var decider = leases;
-        if (decider != null && decider.grant(shard.get().name(), master.getId())) {
+        var grantor = leases;
+        if (grantor != null && grantor.grant(shard.get().name(), master.getId())) {
             try {
                 var request = LeaseRequest.newBuilder().setFromNs(fromNs).build();
                 var ignored = node(shard.get(), master, GRANT_MS_MAX).grantLease(request);
@@ -442,8 +442,8 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     if (open != null) {
                         open.channel().shutdown();
                     }
-                    var lasting = peers.as(login).beforeTls(HandshakeBackoff.PROCESS::newHandler);
-                    return new Open(login, open(host, port, lasting), System.nanoTime());
+                    var persistent = peers.as(login).beforeTls(HandshakeBackoff.PROCESS::newHandler);
+                    return new Open(login, open(host, port, persistent), System.nanoTime());
                 })
                 .channel();
         if (isClosed) {

@@ -116,7 +116,7 @@ final class RpcProbe<Q, R> implements Probe {
             }
             if (--allowedReplies < 0) {
                 close();
-                listener.broke(false);
+                listener.onDisconnect(false);
                 return;
             }
             hasWarned = false;
@@ -135,7 +135,7 @@ final class RpcProbe<Q, R> implements Probe {
                     // The next channel logs in again. An idle one would keep this connection for 5 seconds.
                     channel.shutdown();
                 }
-                listener.broke(RpcChannels.isRefused(failure));
+                listener.onDisconnect(RpcChannels.isRefused(failure));
             }
         }
 
@@ -143,7 +143,7 @@ final class RpcProbe<Q, R> implements Probe {
         public void onCompleted() {
             if (stream == this) {
                 stream = null;
-                listener.broke(false);
+                listener.onDisconnect(false);
             }
         }
     }

@@ -66,11 +66,11 @@ public final class DataDirectory implements AutoCloseable {
             return directory;
         }
         var file = config.file().path();
-        var beside = file == null ? null : file.getParent();
-        if (beside == null || !Files.isWritable(beside)) {
+        var configDirectory = file == null ? null : file.getParent();
+        if (configDirectory == null || !Files.isWritable(configDirectory)) {
             throw new IOException("Cannot write to " + directory + ": set dir to a directory for the sentinel's data");
         }
-        return beside;
+        return configDirectory;
     }
 
     /// The directories with the same port or the same file, the best match first.

@@ -63,7 +63,7 @@ public final class FileUpdates implements AutoCloseable {
             hasFailed = false;
         } catch (IOException e) {
             if (!hasFailed) {
-                events.note("Cannot rewrite " + file.path() + ", so it may name a former master. Failovers are not"
+                events.notice("Cannot rewrite " + file.path() + ", so it may name a former master. Failovers are not"
                         + " affected: " + ErrorText.of(e));
             }
             hasFailed = true;

@@ -50,7 +50,7 @@ public final class SentinelRewrite {
     private static final long DESCRIBED_CHARS_MAX = StateLimits.PROCESS.heapBytes() / 32;
 
     /// The directives that have several values but are not about a master.
-    private static final Set<String> OF_NO_MASTER = Set.of("peers", "election-timeout", "create-cluster");
+    private static final Set<String> GLOBAL_DIRECTIVES = Set.of("peers", "election-timeout", "create-cluster");
 
     /// The source of a value in the configuration.
     public enum Origin {
@@ -421,7 +421,7 @@ public final class SentinelRewrite {
             return Key.of(name);
         }
         var directive = Ascii.toLowerCase(words.get(1)).replace("known-slave", "known-replica");
-        return words.size() < 4 || OF_NO_MASTER.contains(directive)
+        return words.size() < 4 || GLOBAL_DIRECTIVES.contains(directive)
                 ? Key.of(name, directive)
                 : Key.of(name, directive, words.get(2));
     }

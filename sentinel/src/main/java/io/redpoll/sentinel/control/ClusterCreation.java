@@ -68,7 +68,7 @@ public final class ClusterCreation implements Runnable {
             var reply = control.propose(
                     Proposal.newBuilder().setCreate(shards.toCreate()).build());
             if (reply.getAccepted()) {
-                events.note("Created a cluster of " + size.shards() + " shards with " + nodes.size() + " nodes");
+                events.notice("Created a cluster of " + size.shards() + " shards with " + nodes.size() + " nodes");
             } else {
                 report(reply.getReason());
             }
@@ -106,7 +106,7 @@ public final class ClusterCreation implements Runnable {
         if (!reason.equals(reported) || nowNs - reportedNs >= REPORT_NS) {
             reported = reason;
             reportedNs = nowNs;
-            events.note("Cannot create the cluster yet: " + reason);
+            events.notice("Cannot create the cluster yet: " + reason);
         }
     }
 }

@@ -115,7 +115,7 @@ final class ClusterMapRecovery {
                     .setProposal(
                             Proposal.newBuilder().setAdopt(AdoptMap.newBuilder().setMap(newest))));
             if (outcome.getAccepted()) {
-                events.note("the sentinels had no cluster map; adopted version " + newest.getVersion() + " from "
+                events.notice("the sentinels had no cluster map; adopted version " + newest.getVersion() + " from "
                         + agreeing + " of " + newest.getNodesCount() + " nodes");
             } else if (isNeeded()) {
                 warn(outcome.getReason());
@@ -128,15 +128,15 @@ final class ClusterMapRecovery {
     private void warn(String reason) {
         if (!lastWarning.equals(reason)) {
             lastWarning = reason;
-            events.note("nodes have a cluster map and the sentinels have none; it is not adopted yet: " + reason);
+            events.notice("nodes have a cluster map and the sentinels have none; it is not adopted yet: " + reason);
         }
     }
 
     /// The map without fields that change when processes start and stop.
-    private static ClusterMap essence(ClusterMap map) {
-        var essence = map.toBuilder().clearVersion().clearSentinels();
-        essence.getNodesBuilderList().forEach(NodeEntry.Builder::clearFailing);
-        return essence.build();
+    private static ClusterMap stableFields(ClusterMap map) {
+        var stable = map.toBuilder().clearVersion().clearSentinels();
+        stable.getNodesBuilderList().forEach(NodeEntry.Builder::clearFailing);
+        return stable.build();
     }
 
     /// Counts equal maps. Keeps only the newest one, because each node may send another large map.
@@ -145,7 +145,7 @@ final class ClusterMapRecovery {
         private @Nullable ClusterMap newest;
 
         synchronized void add(ClusterMap map) {
-            checksums.add(MapChanges.checksum(essence(map)));
+            checksums.add(MapChanges.checksum(stableFields(map)));
             if (newest == null || map.getVersion() > newest.getVersion()) {
                 newest = map;
             }
@@ -156,7 +156,7 @@ final class ClusterMapRecovery {
         }
 
         synchronized int count(ClusterMap map) {
-            return Collections.frequency(checksums, MapChanges.checksum(essence(map)));
+            return Collections.frequency(checksums, MapChanges.checksum(stableFields(map)));
         }
     }
 

@@ -52,10 +52,10 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     private final MapWatchers watchers;
     private final RpcChannels channels;
     private final Events events;
-    private final NewNodeCheck newcomers;
+    private final NewNodeCheck newNodeCheck;
     private final Supplier<AdviceReply> advice;
     private final UnknownNodes unknown;
-    private final ClusterMapRecovery adoption;
+    private final ClusterMapRecovery mapRecovery;
 
     /// The last announcement of each node whose address a thread is updating, by id.
     private final Map<String, NodeEntry> locating = new ConcurrentHashMap<>();
@@ -77,15 +77,15 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
         this.watchers = watchers;
         this.channels = channels;
         this.events = events;
-        this.newcomers = new NewNodeCheck(channels);
-        this.unknown = new UnknownNodes(group, newcomers, events);
+        this.newNodeCheck = new NewNodeCheck(channels);
+        this.unknown = new UnknownNodes(group, newNodeCheck, events);
         group.listen(unknown);
         group.listen((before, after, entry) -> {
             if (after.map().getNodesCount() > before.map().getNodesCount()) {
                 locateAnnounced();
             }
         });
-        this.adoption = new ClusterMapRecovery(group, channels, events);
+        this.mapRecovery = new ClusterMapRecovery(group, channels, events);
     }
 
     @Override
@@ -105,7 +105,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
                 unknown.announced(watcher, announcement.getNode());
                 watcher.announced(announcement);
                 if (announcement.hasMap()) {
-                    adoption.offered(watcher, announcement.getNode(), announcement.getMap());
+                    mapRecovery.offered(watcher, announcement.getNode(), announcement.getMap());
                 }
                 locateSoon(announcement.getNode());
             }
@@ -123,7 +123,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     private void forget(MapWatchers.Watcher watcher) {
         watcher.remove();
         unknown.gone(watcher);
-        adoption.gone(watcher);
+        mapRecovery.gone(watcher);
     }
 
     /// Updates the addresses of nodes in the map, because a tool that adds a node does not know all of them, for
@@ -145,7 +145,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
             try {
                 locate(last);
             } catch (RuntimeException failure) {
-                events.note("Cannot update the address of node " + id + ": " + failure);
+                events.notice("Cannot update the address of node " + id + ": " + failure);
             }
         } while (!locating.remove(id, last));
     }
@@ -164,11 +164,11 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
                 var result = outcome.getAccepted()
                         ? " is now at " + announced.getHost() + ":" + announced.getPort()
                         : " keeps its former address: " + outcome.getReason();
-                events.note("node " + announced.getId() + result);
+                events.notice("node " + announced.getId() + result);
                 return;
             } catch (IOException noAgreement) {
                 if (isFirst) {
-                    events.note("node " + announced.getId() + " has moved. Waiting for a majority of the sentinels: "
+                    events.notice("node " + announced.getId() + " has moved. Waiting for a majority of the sentinels: "
                             + noAgreement.getMessage());
                 }
                 isFirst = false;
@@ -214,9 +214,9 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
 
     /// The same as the gRPC call, for callers in this process.
     public ProposalReply propose(Proposal proposal) throws IOException {
-        var objection = newcomers.objection(proposal);
-        if (objection.isPresent()) {
-            return reply(objection);
+        var refusal = newNodeCheck.refusal(proposal);
+        if (refusal.isPresent()) {
+            return reply(refusal);
         }
         var outcome = group.commit(ControlEntry.newBuilder().setProposal(proposal));
         var node = proposal.hasForget()
@@ -321,7 +321,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
             boolean isLocked = leadership.writeLock().tryLock(RESIGN_WAIT_MS_MAX, TimeUnit.MILLISECONDS);
             try {
                 group.handOverLeadership()
-                        .ifPresent(leader -> events.note("Handed the Raft leadership over to " + leader));
+                        .ifPresent(leader -> events.notice("Handed the Raft leadership over to " + leader));
             } finally {
                 if (isLocked) {
                     leadership.writeLock().unlock();

@@ -52,7 +52,7 @@ public final class MapWatchers implements StateListener, AutoCloseable {
     private final Deque<SoftReference<Version>> recent = new ConcurrentLinkedDeque<>();
 
     /// Released by each change of the map.
-    private final Semaphore news = new Semaphore(0);
+    private final Semaphore changeSignal = new Semaphore(0);
 
     private final Thread thread =
             Thread.ofPlatform().name("map updates").daemon().unstarted(this::run);
@@ -79,7 +79,7 @@ public final class MapWatchers implements StateListener, AutoCloseable {
             if (next.serial > RECENT_VERSIONS) {
                 recent.removeLast();
             }
-            news.release();
+            changeSignal.release();
         }
     }
 
@@ -96,13 +96,14 @@ public final class MapWatchers implements StateListener, AutoCloseable {
                     watchers.forEach(watcher -> watcher.sendHeartbeat(hasRaftLeader));
                 }
                 TimeUnit.NANOSECONDS.sleep(sentAtNs + pauseNs - System.nanoTime());
-                boolean isNews = news.tryAcquire(sentAtNs + HEARTBEAT_NS - System.nanoTime(), TimeUnit.NANOSECONDS);
-                news.drainPermits();
+                boolean hasChanged =
+                        changeSignal.tryAcquire(sentAtNs + HEARTBEAT_NS - System.nanoTime(), TimeUnit.NANOSECONDS);
+                changeSignal.drainPermits();
                 sentAtNs = System.nanoTime();
                 boolean hasRaftLeader = hasLeader.getAsBoolean();
                 watchers.forEach(watcher -> watcher.send(hasRaftLeader));
-                pauseNs = isNews ? pauseFactor * PAUSE_NS_PER_NODE * watchers.size() : 0;
-                pauseFactor = isNews ? Math.min(PAUSE_FACTOR_MAX, 2 * pauseFactor) : 1;
+                pauseNs = hasChanged ? pauseFactor * PAUSE_NS_PER_NODE * watchers.size() : 0;
+                pauseFactor = hasChanged ? Math.min(PAUSE_FACTOR_MAX, 2 * pauseFactor) : 1;
             }
         } catch (InterruptedException closing) {
             // The sentinel is shutting down.
@@ -189,10 +190,10 @@ public final class MapWatchers implements StateListener, AutoCloseable {
         private boolean isAnnounced;
 
         @GuardedBy("this")
-        private boolean isGreeted;
+        private boolean hasFirstUpdate;
 
         @GuardedBy("this")
-        private boolean isOver;
+        private boolean isCallClosed;
 
         private Watcher(ServerCallStreamObserver<MapUpdate> call) {
             this.call = call;
@@ -201,7 +202,7 @@ public final class MapWatchers implements StateListener, AutoCloseable {
         /// Begins to send, if this is the node's first announcement.
         void announced(Announcement announcement) {
             synchronized (this) {
-                if (isAnnounced || isOver) {
+                if (isAnnounced || isCallClosed) {
                     return;
                 }
                 isAnnounced = true;
@@ -230,24 +231,24 @@ public final class MapWatchers implements StateListener, AutoCloseable {
 
         private synchronized boolean isBehind() {
             var version = known.get();
-            return !isGreeted || version == null || version.serial != newest.serial;
+            return !hasFirstUpdate || version == null || version.serial != newest.serial;
         }
 
         private synchronized void send(boolean hasRaftLeader) {
-            if (!isAnnounced || isOver || !call.isReady()) {
+            if (!isAnnounced || isCallClosed || !call.isReady()) {
                 return;
             }
             var now = newest;
             call.onNext(now.updateFrom(known.get()).toBuilder()
-                    .setSentinelId(isGreeted ? "" : id)
+                    .setSentinelId(hasFirstUpdate ? "" : id)
                     .setHasLeader(hasRaftLeader)
                     .build());
             known = new SoftReference<>(now);
-            isGreeted = true;
+            hasFirstUpdate = true;
         }
 
         private synchronized void sendHeartbeat(boolean hasRaftLeader) {
-            if (isGreeted && !isOver && call.isReady()) {
+            if (hasFirstUpdate && !isCallClosed && call.isReady()) {
                 call.onNext(MapUpdate.newBuilder().setHasLeader(hasRaftLeader).build());
             }
         }
@@ -271,8 +272,8 @@ public final class MapWatchers implements StateListener, AutoCloseable {
 
         /// Sends nothing any more. Returns false if that was so before.
         synchronized boolean remove() {
-            boolean wasOpen = !isOver;
-            isOver = true;
+            boolean wasOpen = !isCallClosed;
+            isCallClosed = true;
             watchers.remove(this);
             return wasOpen;
         }

@@ -30,7 +30,7 @@ final class NewNodeCheck {
     }
 
     /// Why a proposal cannot be made; empty if it can.
-    Optional<String> objection(Proposal proposal) {
+    Optional<String> refusal(Proposal proposal) {
         var nodes = new ArrayList<NodeEntry>();
         for (var shard : proposal.getCreate().getShardsList()) {
             nodes.add(shard.getMaster());
@@ -47,7 +47,7 @@ final class NewNodeCheck {
     }
 
     /// Why an empty node cannot join; empty if it can.
-    Optional<String> objection(NodeEntry node) {
+    Optional<String> refusal(NodeEntry node) {
         return inspect(node);
     }
 

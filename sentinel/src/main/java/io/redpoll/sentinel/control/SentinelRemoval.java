@@ -84,7 +84,7 @@ public final class SentinelRemoval implements StateListener {
                 }
             }
         } catch (IOException notNow) {
-            events.note("cannot remove the sentinels of former nodes, retrying when the cluster map changes: "
+            events.notice("cannot remove the sentinels of former nodes, retrying when the cluster map changes: "
                     + notNow.getMessage());
         }
     }

@@ -29,19 +29,19 @@ final class UnknownNodes implements StateListener {
     private static final int NODE_BYTES_MAX = 4 << 10;
 
     private final ControlGroup group;
-    private final NewNodeCheck newcomers;
+    private final NewNodeCheck newNodeCheck;
     private final Events events;
 
     /// The nodes that announced themselves, by connection.
     private final Map<Object, NodeEntry> announced = new ConcurrentHashMap<>();
 
-    private final AtomicBoolean isLooking = new AtomicBoolean();
-    private volatile boolean isNews;
+    private final AtomicBoolean isAdmitting = new AtomicBoolean();
+    private volatile boolean hasChanged;
     private volatile String lastWarning = "";
 
-    UnknownNodes(ControlGroup group, NewNodeCheck newcomers, Events events) {
+    UnknownNodes(ControlGroup group, NewNodeCheck newNodeCheck, Events events) {
         this.group = group;
-        this.newcomers = newcomers;
+        this.newNodeCheck = newNodeCheck;
         this.events = events;
     }
 
@@ -53,7 +53,7 @@ final class UnknownNodes implements StateListener {
     void announced(Object connection, NodeEntry node) {
         announced.put(connection, node);
         if (mayJoin(group.state(), node)) {
-            lookSoon(group.state());
+            admitSoon(group.state());
         }
     }
 
@@ -69,24 +69,24 @@ final class UnknownNodes implements StateListener {
     @Override
     public void applied(ControlState before, ControlState after, ControlEntry entry) {
         if (before.map().getVersion() != after.map().getVersion()) {
-            lookSoon(after);
+            admitSoon(after);
         }
     }
 
-    private void lookSoon(ControlState state) {
-        isNews = true;
+    private void admitSoon(ControlState state) {
+        hasChanged = true;
         boolean anyToAdmit = announced.values().stream().anyMatch(node -> mayJoin(state, node));
-        if (anyToAdmit && isLooking.compareAndSet(false, true)) {
-            Thread.ofVirtual().name("unknown nodes").start(this::look);
+        if (anyToAdmit && isAdmitting.compareAndSet(false, true)) {
+            Thread.ofVirtual().name("unknown nodes").start(this::admitUntilDone);
         }
     }
 
     /// Proposes the unknown nodes that may join, and retries until none is left.
-    private void look() {
+    private void admitUntilDone() {
         try {
             boolean isDone = false;
             while (!isDone) {
-                isNews = false;
+                hasChanged = false;
                 isDone = admitAll();
                 if (!isDone) {
                     Thread.sleep(RETRY_MS);
@@ -95,10 +95,10 @@ final class UnknownNodes implements StateListener {
         } catch (InterruptedException end) {
             return;
         } finally {
-            isLooking.set(false);
+            isAdmitting.set(false);
         }
-        if (isNews) {
-            lookSoon(group.state());
+        if (hasChanged) {
+            admitSoon(group.state());
         }
     }
 
@@ -129,7 +129,7 @@ final class UnknownNodes implements StateListener {
         var map = state.map();
         return map.getNodesCount() > 0
                 && state.node(node.getId()).isEmpty()
-                && (node.hasShard() || isReplaced(state, node) || isAnotherDownThere(map, node));
+                && (node.hasShard() || isReplaced(state, node) || isAddressOfDownNode(map, node));
     }
 
     private static boolean isReplaced(ControlState state, NodeEntry node) {
@@ -137,7 +137,7 @@ final class UnknownNodes implements StateListener {
                 .anyMatch(replaced -> replaced.getNodeId().equals(node.getId()));
     }
 
-    private static boolean isAnotherDownThere(ClusterMap map, NodeEntry node) {
+    private static boolean isAddressOfDownNode(ClusterMap map, NodeEntry node) {
         return map.getNodesList().stream()
                 .anyMatch(known -> known.getFailing()
                         && known.getHost().equals(node.getHost())
@@ -146,27 +146,27 @@ final class UnknownNodes implements StateListener {
 
     /// @return false if the proposal must be repeated later
     private boolean admit(NodeEntry node) {
-        boolean returns = isReplaced(group.state(), node);
-        var objection = returns ? "" : newcomers.objection(node).orElse("");
-        if (objection.isEmpty()) {
+        boolean isReturning = isReplaced(group.state(), node);
+        var refusal = isReturning ? "" : newNodeCheck.refusal(node).orElse("");
+        if (refusal.isEmpty()) {
             try {
                 var outcome = group.propose(ControlEntry.newBuilder().setAdmit(node));
                 if (outcome.getAccepted()) {
-                    events.note("node " + node.getId() + " at " + node.getHost() + ":" + node.getPort()
-                            + (returns
+                    events.notice("node " + node.getId() + " at " + node.getHost() + ":" + node.getPort()
+                            + (isReturning
                                     ? " has come back and is a replica of its shard again"
                                     : " is new and joins the cluster"));
                     return true;
                 }
-                objection = outcome.getReason();
+                refusal = outcome.getReason();
             } catch (IOException noAgreement) {
-                objection = String.valueOf(noAgreement.getMessage());
+                refusal = String.valueOf(noAgreement.getMessage());
             }
         }
-        if (!objection.equals(lastWarning)) {
-            lastWarning = objection;
-            events.note("node " + node.getId() + " at " + node.getHost() + ":" + node.getPort()
-                    + " cannot join the cluster yet: " + objection);
+        if (!refusal.equals(lastWarning)) {
+            lastWarning = refusal;
+            events.notice("node " + node.getId() + " at " + node.getHost() + ":" + node.getPort()
+                    + " cannot join the cluster yet: " + refusal);
         }
         return false;
     }

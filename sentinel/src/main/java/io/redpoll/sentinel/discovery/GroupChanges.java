@@ -45,12 +45,12 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
             try {
                 enter(leader.peers());
             } catch (IOException | RuntimeException failed) {
-                events.note("Cannot enter the group of " + leader.self().member() + ", starting a group of one: "
+                events.notice("Cannot enter the group of " + leader.self().member() + ", starting a group of one: "
                         + failed.getMessage());
                 found(masters);
             }
         });
-        events.note("Joined the group of " + group.members().size() + " sentinels: " + group.members());
+        events.notice("Joined the group of " + group.members().size() + " sentinels: " + group.members());
     }
 
     private void requireReachableFrom(HostAndPort leader) throws IOException {
@@ -131,7 +131,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
     }
 
     /// Founds a group of one that has the masters of the present group.
-    void foundAgain() throws IOException, InterruptedException {
+    void startGroupOfOne() throws IOException, InterruptedException {
         group.changeGroup(() -> found(ownMasters()));
     }
 
@@ -175,8 +175,9 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
                 .filter(peer -> peer.equals(own) || survey.hasAnswered(peer))
                 .toList();
         if (!running.contains(own) || 2 * running.size() <= members.size()) {
-            events.note("Only " + running.size() + " of " + members.size() + " sentinels answer, starting a new group");
-            foundAgain();
+            events.notice(
+                    "Only " + running.size() + " of " + members.size() + " sentinels answer, starting a new group");
+            startGroupOfOne();
             return;
         }
         if (running.size() < members.size()) {

@@ -57,7 +57,7 @@ public final class GroupDiscovery implements AutoCloseable {
     private volatile List<GroupView> others = List.of();
 
     /// The masters whose other sentinels have had time to announce themselves.
-    private volatile Set<String> heardOut = Set.of();
+    private volatile Set<String> discoveredMasters = Set.of();
 
     private volatile String lastWarning = "";
 
@@ -129,7 +129,7 @@ public final class GroupDiscovery implements AutoCloseable {
     private synchronized void recoverFromFailedMove() throws InterruptedException {
         if (group.isBetweenGroups() && System.nanoTime() - recoveredAtNs >= RECOVERY_PERIOD_NS) {
             try {
-                changes.foundAgain();
+                changes.startGroupOfOne();
             } catch (IOException failed) {
                 warn("Cannot start a group of one: " + failed.getMessage());
             }
@@ -155,9 +155,9 @@ public final class GroupDiscovery implements AutoCloseable {
                         .reversed())
                 .limit(SenderSample.SENDERS_MAX)
                 .toList();
-        long patienceNs = TimeUnit.MILLISECONDS.toNanos(
+        long electionWaitNs = TimeUnit.MILLISECONDS.toNanos(
                 (long) ELECTIONS_MAX * group.timing().electionMsMax());
-        var winner = new GroupChoice(own, answers).winner(others, leaderlessNs > patienceNs);
+        var winner = new GroupChoice(own, answers).winner(others, leaderlessNs > electionWaitNs);
         if (winner.isPresent() && twin.isEmpty()) {
             moveTo(winner.get());
         }
@@ -222,7 +222,7 @@ public final class GroupDiscovery implements AutoCloseable {
                 done.add(name);
             }
         }
-        heardOut = done;
+        discoveredMasters = done;
     }
 
     private synchronized void moveTo(GroupView leader) throws InterruptedException {
@@ -242,7 +242,7 @@ public final class GroupDiscovery implements AutoCloseable {
         var text = reason.substring(0, Math.min(reason.length(), WARNING_LENGTH_MAX));
         lastWarning = text;
         if (warnings.size() < WARNINGS_MAX && warnings.add(text)) {
-            events.note(text);
+            events.notice(text);
         }
     }
 
@@ -257,7 +257,7 @@ public final class GroupDiscovery implements AutoCloseable {
             return Authority.FULL;
         }
         int size = group.members().size();
-        if ((size == 1 && !heardOut.contains(shard.name())) || isOutnumbered()) {
+        if ((size == 1 && !discoveredMasters.contains(shard.name())) || isOutnumbered()) {
             return Authority.NONE;
         }
         return size < shard.directives().quorum() || hellos.hasRedisSentinels(shard.name())
@@ -291,7 +291,7 @@ public final class GroupDiscovery implements AutoCloseable {
     /// Founds a group of one if this sentinel was stopped on its way to another group.
     public synchronized void recover() throws IOException, InterruptedException {
         if (group.isUnknownToLeader() && !group.state().hasCluster()) {
-            changes.foundAgain();
+            changes.startGroupOfOne();
         }
     }
 

@@ -170,7 +170,7 @@ final class HelloChannels implements AutoCloseable {
 
         private void check(String reply) throws IOException {
             if (reply.startsWith("-NOPERM") && !hasWarned.getAndSet(true)) {
-                events.note("Cannot find other sentinels through " + node.host() + ":" + node.port() + ": "
+                events.notice("Cannot find other sentinels through " + node.host() + ":" + node.port() + ": "
                         + reply.substring(1) + ". Give the user of sentinel auth-user +publish +subscribe &"
                         + SentinelHello.CHANNEL + ", or set sentinel peers");
             }

@@ -25,7 +25,7 @@ record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> 
     static final int ANSWER_MS_MAX = 2_000;
 
     /// One connection stays free, to call back a sentinel that wants to join.
-    private static final int STRANGERS_MAX = RpcChannels.STRANGERS_MAX - 1;
+    private static final int NON_MEMBER_CONNECTIONS_MAX = RpcChannels.NON_MEMBER_CONNECTIONS_MAX - 1;
 
     /// For how long further candidates are asked.
     private static final long CANDIDATES_NS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
@@ -54,7 +54,7 @@ record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> 
                 failures.put(address, unanswered);
             }
         };
-        var turns = new Semaphore(STRANGERS_MAX);
+        var turns = new Semaphore(NON_MEMBER_CONNECTIONS_MAX);
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Consumer<HostAndPort> askInTurn = address -> threads.execute(() -> {
                 try {

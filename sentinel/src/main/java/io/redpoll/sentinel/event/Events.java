@@ -21,22 +21,22 @@ public final class Events {
         subscribers.add(subscriber);
     }
 
-    public void tell(String event, String message) {
+    public void publish(String event, String message) {
         log.warning(event + " " + message);
         subscribers.forEach(subscriber -> subscriber.accept(event, message));
     }
 
     /// Reports an event of one node of a shard.
-    public void tell(String event, Shard shard, NodeEntry node) {
-        tell(event, describe(shard, node));
+    public void publish(String event, Shard shard, NodeEntry node) {
+        publish(event, describe(shard, node));
     }
 
-    public void tell(String event, Shard shard, NodeEntry node, String more) {
-        tell(event, describe(shard, node) + " " + more);
+    public void publish(String event, Shard shard, NodeEntry node, String details) {
+        publish(event, describe(shard, node) + " " + details);
     }
 
     /// Writes a line to the log only.
-    public void note(String text) {
+    public void notice(String text) {
         log.notice(text);
     }
 

@@ -15,7 +15,7 @@ import java.util.Map;
 public final class SwitchMaster implements StateListener {
     private final String self;
     private final Events events;
-    private final Map<String, NodeEntry> lastTold = new HashMap<>();
+    private final Map<String, NodeEntry> lastPublished = new HashMap<>();
 
     /// @param self the id of this sentinel
     public SwitchMaster(String self, Events events) {
@@ -35,56 +35,57 @@ public final class SwitchMaster implements StateListener {
         applied(before, after, entry, false);
     }
 
-    private void applied(ControlState before, ControlState after, ControlEntry entry, boolean isNews) {
-        lastTold.keySet().removeIf(name -> after.shard(name).isEmpty());
+    private void applied(ControlState before, ControlState after, ControlEntry entry, boolean hasChanged) {
+        lastPublished.keySet().removeIf(name -> after.shard(name).isEmpty());
         switch (entry.getChangeCase()) {
-            case INSTALLED -> after.shard(entry.getInstalled().getShard()).ifPresent(shard -> installed(shard, isNews));
+            case INSTALLED ->
+                after.shard(entry.getInstalled().getShard()).ifPresent(shard -> installed(shard, hasChanged));
             case CHANGE_NOT_SET -> {
-                lastTold.clear();
-                replaced(before, after, isNews);
+                lastPublished.clear();
+                replaced(before, after, hasChanged);
             }
-            case MERGE -> replaced(before, after, isNews);
+            case MERGE -> replaced(before, after, hasChanged);
             case LEARN -> {
                 if (entry.getLearn().getReplacesSeed()) {
-                    replaced(before, after, isNews);
+                    replaced(before, after, hasChanged);
                 }
             }
             case APPOINT ->
                 before.shard(entry.getAppoint().getShard())
-                        .ifPresent(shard -> lastTold.putIfAbsent(shard.name(), shard.master()));
+                        .ifPresent(shard -> lastPublished.putIfAbsent(shard.name(), shard.master()));
             default -> {}
         }
     }
 
     /// Publishes the masters that have changed without a failover of this group: the sentinel has got the state of
     /// others, or has found that `sentinel monitor` names a replica.
-    private void replaced(ControlState before, ControlState after, boolean isNews) {
+    private void replaced(ControlState before, ControlState after, boolean hasChanged) {
         for (var shard : after.shards()) {
             var old = before.shard(shard.name()).map(Shard::master).orElse(shard.master());
             var master = shard.master();
             if (old.getId().equals(master.getId())) {
                 continue;
             }
-            lastTold.remove(shard.name());
-            if (isNews && !(old.getHost().equals(master.getHost()) && old.getPort() == master.getPort())) {
-                tell(shard, old);
+            lastPublished.remove(shard.name());
+            if (hasChanged && !(old.getHost().equals(master.getHost()) && old.getPort() == master.getPort())) {
+                publish(shard, old);
             }
         }
     }
 
-    private void installed(Shard shard, boolean isNews) {
-        var old = lastTold.put(shard.name(), shard.master());
-        if (isNews && old != null && !old.getId().equals(shard.master().getId())) {
-            tell(shard, old);
+    private void installed(Shard shard, boolean hasChanged) {
+        var old = lastPublished.put(shard.name(), shard.master());
+        if (hasChanged && old != null && !old.getId().equals(shard.master().getId())) {
+            publish(shard, old);
         }
     }
 
-    private void tell(Shard shard, NodeEntry old) {
+    private void publish(Shard shard, NodeEntry old) {
         var master = shard.master();
-        events.tell(
+        events.publish(
                 "+switch-master",
                 shard.name() + " " + old.getHost() + " " + old.getPort() + " " + master.getHost() + " "
                         + master.getPort());
-        shard.replicas().forEach(replica -> events.tell("+slave", shard, replica));
+        shard.replicas().forEach(replica -> events.publish("+slave", shard, replica));
     }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// The state of a shard, which decides what has to be done.
 public enum Diagnosis {
     /// The shard's master is active: it has been promoted in the shard's epoch, and acts as the master.
-    WELL,
+    HEALTHY,
     /// Too little is known, or nothing can be done yet.
     UNCLEAR,
     /// A node is the master of a newer epoch than the sentinels know: a monitored master that was just found, or a
@@ -57,7 +57,7 @@ public enum Diagnosis {
     /// Like [#of(Shard, Function)], without the actions for which the group lacks the authority.
     static Diagnosis of(Shard shard, Function<NodeEntry, Verdict> verdicts, LastKnown last, Authority authority) {
         var diagnosis = of(shard, verdicts, last);
-        if (authority == Authority.FULL || diagnosis == WELL || diagnosis == ADOPT) {
+        if (authority == Authority.FULL || diagnosis == HEALTHY || diagnosis == ADOPT) {
             return diagnosis;
         }
         if (successor(shard, verdicts).isPresent()) {
@@ -99,14 +99,14 @@ public enum Diagnosis {
             return UNCLEAR;
         }
         long since = activeEpoch(observation.status());
-        boolean usurped = shard.replicas().stream()
+        boolean hasCompetingMaster = shard.replicas().stream()
                 .map(verdicts)
                 .map(Verdict::observation)
                 .anyMatch(seen -> seen != null
                         && (activeEpoch(seen.status()) > shard.epoch()
                                 || (shard.plain() && dataEpoch(seen.status()) > since)));
-        if (since >= shard.epoch() && !usurped) {
-            return since > shard.epoch() ? ADOPT : WELL;
+        if (since >= shard.epoch() && !hasCompetingMaster) {
+            return since > shard.epoch() ? ADOPT : HEALTHY;
         }
         if (shard.plain() && since >= shard.epoch()) {
             return KEEP_MASTER;
@@ -114,10 +114,10 @@ public enum Diagnosis {
         if (shard.plain() && shard.master().getId().isEmpty()) {
             return UNCLEAR; // A replica may have been configured instead of its master: see ReplicaDiscovery.
         }
-        boolean allHeard = shard.replicas().stream()
+        boolean haveAllAnswered = shard.replicas().stream()
                 .map(verdicts)
                 .allMatch(verdict -> verdict.observation() != null || verdict.down());
-        if (!allHeard) {
+        if (!haveAllAnswered) {
             return UNCLEAR;
         }
         return mayAbsentReplicaBeNewer(shard, verdicts, observation.status()) ? AWAIT_REPLICA : ELECT;

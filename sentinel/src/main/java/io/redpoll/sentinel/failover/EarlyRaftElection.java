@@ -47,7 +47,7 @@ final class EarlyRaftElection {
         if (clock.nowNs() - resignedAtNs < RESIGNATION_PAUSE_NS) {
             return;
         }
-        health.downOnlyHere().ifPresent(node -> {
+        health.onlySubjectivelyDown().ifPresent(node -> {
             resignedAtNs = clock.nowNs();
             var reaching = addresses(health.sentinelsReaching(node));
             replace(group.self(), reaching::contains, "does not reach " + node.getHost() + ":" + node.getPort());
@@ -93,10 +93,10 @@ final class EarlyRaftElection {
         Thread.ofVirtual().name("election").start(() -> {
             try {
                 group.startElection(leader, isSuitable)
-                        .ifPresent(candidate -> events.note(
+                        .ifPresent(candidate -> events.notice(
                                 "the sentinels' leader " + leader + " " + reason + ", electing " + candidate));
             } catch (IOException closing) {
-                events.note("cannot start an election: " + closing.getMessage());
+                events.notice("cannot start an election: " + closing.getMessage());
             }
         });
     }

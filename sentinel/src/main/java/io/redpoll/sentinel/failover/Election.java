@@ -67,20 +67,20 @@ public final class Election {
     public interface Transport {
         /// Asks a node to promise an epoch.
         ///
-        /// @param then gets null if the node does not answer in time
+        /// @param callback gets null if the node does not answer in time
         void promise(
                 Shard shard,
                 NodeEntry node,
                 PromiseRequest request,
                 int timeoutMs,
-                Consumer<@Nullable PromiseReply> then);
+                Consumer<@Nullable PromiseReply> callback);
 
         /// Promotes a node. If it does not answer, that is reported like a refusal.
-        void lead(Shard shard, NodeEntry node, LeadRequest request, Consumer<LeadReply> then);
+        void lead(Shard shard, NodeEntry node, LeadRequest request, Consumer<LeadReply> callback);
 
         /// Commits an entry and applies it to [Coordinator#state()]. If the group does not answer, the caller gives up
         /// the election.
-        void propose(ControlEntry.Builder entry, Consumer<ControlOutcome> then);
+        void propose(ControlEntry.Builder entry, Consumer<ControlOutcome> callback);
     }
 
     /// The result of an election.
@@ -149,7 +149,7 @@ public final class Election {
 
     private Promises askForPromises() {
         attempts++;
-        events.tell("+new-epoch", ballot.epoch() + " " + ballot.shard().name());
+        events.publish("+new-epoch", ballot.epoch() + " " + ballot.shard().name());
         return new Promises(ballot, candidacy, coordinator, transport, events, clock);
     }
 
@@ -203,7 +203,7 @@ public final class Election {
         }
         winner = outcome.winner();
         if (!chosen().equals(ballot.shard().master())) {
-            events.tell("+selected-slave", ballot.shard(), chosen());
+            events.publish("+selected-slave", ballot.shard(), chosen());
         }
         long renewedAtNs = clock.nowNs() - TimeUnit.MILLISECONDS.toNanos(winner.getMasterSilenceMs());
         phase = Phase.REQUESTING;

@@ -204,7 +204,7 @@ final class Elections implements Election.Coordinator {
                 NodeEntry node,
                 PromiseRequest request,
                 int timeoutMs,
-                Consumer<@Nullable PromiseReply> then) {
+                Consumer<@Nullable PromiseReply> callback) {
             var recipient = List.of(shard.name(), node.getId(), node.getHost() + ":" + node.getPort());
             var call = Context.ROOT.withCancellation();
             var outdated = openPromises.put(recipient, call);
@@ -212,10 +212,10 @@ final class Elections implements Election.Coordinator {
                 outdated.close();
             }
             Thread.ofVirtual().name("promise of " + node.getId()).start(call.wrap(() -> {
-                Step step = () -> then.accept(null);
+                Step step = () -> callback.accept(null);
                 try {
                     var reply = channels.node(shard, node, timeoutMs).promise(request);
-                    step = () -> then.accept(reply);
+                    step = () -> callback.accept(reply);
                 } catch (StatusRuntimeException unanswered) {
                     // The election does without this node, or fails.
                 } finally {
@@ -227,8 +227,8 @@ final class Elections implements Election.Coordinator {
         }
 
         @Override
-        public void lead(Shard shard, NodeEntry node, LeadRequest request, Consumer<LeadReply> then) {
-            steps.add(() -> then.accept(lead(shard, node, request)));
+        public void lead(Shard shard, NodeEntry node, LeadRequest request, Consumer<LeadReply> callback) {
+            steps.add(() -> callback.accept(lead(shard, node, request)));
         }
 
         private LeadReply lead(Shard shard, NodeEntry node, LeadRequest request) {
@@ -242,8 +242,8 @@ final class Elections implements Election.Coordinator {
         }
 
         @Override
-        public void propose(ControlEntry.Builder entry, Consumer<ControlOutcome> then) {
-            steps.add(() -> then.accept(group.propose(entry)));
+        public void propose(ControlEntry.Builder entry, Consumer<ControlOutcome> callback) {
+            steps.add(() -> callback.accept(group.propose(entry)));
         }
     }
 }

@@ -37,13 +37,13 @@ record ForcedMasterSelection(@Nullable NodeEntry successor, String text) {
                     null,
                     successor.map(node -> address(node) + " does not answer").orElse("no replica answers"));
         }
-        var objection = objection(successor.get(), status, best.orElse(status));
+        var objection = refusal(successor.get(), status, best.orElse(status));
         return objection
                 .map(reason -> new ForcedMasterSelection(null, reason))
                 .orElseGet(() -> new ForcedMasterSelection(successor.get(), loss(shard, answers, status)));
     }
 
-    private static Optional<String> objection(NodeEntry node, StatusReply status, StatusReply best) {
+    private static Optional<String> refusal(NodeEntry node, StatusReply status, StatusReply best) {
         var other = best.getHost() + ":" + best.getPort();
         if (best.getCaughtUp() && !status.getCaughtUp()) {
             return Optional.of(address(node) + " does not have all data of the shard, and " + other + " has");

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// [ForcedMasterSelection].
 final class HandOver {
     /// How long to wait until another election or hand-over of the same shard has ended.
-    static final int TURN_MS_MAX = 5_000;
+    static final int LOCK_WAIT_MS_MAX = 5_000;
 
     private static final int PAUSE_MS = 2_000;
     private static final int CATCH_UP_MS_MAX = 1_500;

@@ -82,7 +82,7 @@ final class LeaseGrants implements Leases {
         if (leads && term != ledTerm) {
             otherGrantsUntilNs = clock.nowNs();
             grantedAtNs.clear();
-            events.note("This sentinel is the Raft leader in term " + term);
+            events.notice("This sentinel is the Raft leader in term " + term);
         }
         ledTerm = leads ? term : NO_TERM;
         return leads;

@@ -126,7 +126,7 @@ final class Promises {
             return;
         }
         if (!reply.getGranted()) {
-            events.note(node.getHost() + ":" + node.getPort() + " does not promise epoch " + ballot.epoch() + ": "
+            events.notice(node.getHost() + ":" + node.getPort() + " does not promise epoch " + ballot.epoch() + ": "
                     + reply.getReason());
         }
         if (reply.getNodeId().equals(node.getId())) {

@@ -90,7 +90,7 @@ final class ReplicaDiscovery {
             meetMaster(shard);
             return isSlow.getAsBoolean();
         }
-        infoRefusal(shard).filter(this::isNewWarning).ifPresent(text -> events.note(shard.name() + ": " + text));
+        infoRefusal(shard).filter(this::isNewWarning).ifPresent(text -> events.notice(shard.name() + ": " + text));
         var addresses = new ArrayList<>(listedReplicas(shard));
         if (wasSlow) {
             Collections.shuffle(addresses);
@@ -204,14 +204,14 @@ final class ReplicaDiscovery {
         var status = status(shard, address.get()).filter(ReplicaDiscovery::isMaster);
         if (status.isEmpty()) {
             if (isNewWarning(shard.name())) {
-                events.note(text + ", and the master that it names does not answer or does not lead");
+                events.notice(text + ", and the master that it names does not answer or does not lead");
             }
             return;
         }
         var master = address.get();
         var known = Stream.of(replica.toBuilder().setId(replicaId).build());
         if (learnMaster(shard, master, status.get(), known)) {
-            events.note(text + " of " + master.getHost() + ":" + master.getPort() + ", which is monitored instead");
+            events.notice(text + " of " + master.getHost() + ":" + master.getPort() + ", which is monitored instead");
         }
     }
 
@@ -221,7 +221,7 @@ final class ReplicaDiscovery {
         } catch (StatusRuntimeException unanswered) {
             refusal(address, unanswered)
                     .filter(this::isNewWarning)
-                    .ifPresent(text -> events.note(shard.name() + ": " + text));
+                    .ifPresent(text -> events.notice(shard.name() + ": " + text));
             return Optional.empty();
         }
     }
@@ -373,7 +373,7 @@ final class ReplicaDiscovery {
         try {
             var reply = channels.node(shard, node, ANSWER_MS_MAX).follow(request);
             if (reply.getFollowing()) {
-                events.tell("+convert-to-slave", shard, node);
+                events.publish("+convert-to-slave", shard, node);
             } else if (isNewWarning(shard.name() + node.getId())) {
                 events.warn(shard.name() + ": " + node.getHost() + ":" + node.getPort()
                         + " does not follow the master: " + reply.getReason());
@@ -400,7 +400,7 @@ final class ReplicaDiscovery {
         if (propose(shard, Learn.newBuilder().setNode(node)) && isNew) {
             Optional.of(group.state())
                     .flatMap(state -> state.shard(shard.name()))
-                    .ifPresent(now -> events.note(now.name() + " has node " + node.getHost() + ":" + node.getPort()
+                    .ifPresent(now -> events.notice(now.name() + " has node " + node.getHost() + ":" + node.getPort()
                             + ", id " + node.getId()));
         }
     }

@@ -46,7 +46,7 @@ public final class ReplicaReconfiguration {
     }
 
     /// Tells replicas to follow the master, if they do not. Does not wait for their replies.
-    void settle(Shard shard, Function<NodeEntry, Verdict> verdicts) {
+    void reconfigure(Shard shard, Function<NodeEntry, Verdict> verdicts) {
         forgetFormerNodes(shard);
         var replicas = shard.replicas().stream()
                 .flatMap(replica -> Stream.ofNullable(verdicts.apply(replica).observation()))
@@ -61,7 +61,9 @@ public final class ReplicaReconfiguration {
         boolean isLimited = shard.plain() && linked >= shard.strictReplicas();
         for (var replica : shard.replicas()) {
             var observation = verdicts.apply(replica).observation();
-            if (observation == null || follows(observation.status(), shard) || wasJustTold(replica, observation)) {
+            if (observation == null
+                    || follows(observation.status(), shard)
+                    || wasJustReconfigured(replica, observation)) {
                 continue;
             }
             boolean actsAsMaster = Diagnosis.activeEpoch(observation.status()) >= 0;
@@ -69,11 +71,11 @@ public final class ReplicaReconfiguration {
                 continue;
             }
             syncing++;
-            tell(shard, replica);
+            sendFollow(shard, replica);
         }
     }
 
-    private boolean wasJustTold(NodeEntry replica, Observation observation) {
+    private boolean wasJustReconfigured(NodeEntry replica, Observation observation) {
         var call = lastCalls.get(replica.getId());
         return call != null && observation.askedAtNs() - call.beganNs() < REPEAT_NS;
     }
@@ -82,12 +84,12 @@ public final class ReplicaReconfiguration {
     /// date.
     ///
     /// @param formerMaster is told first, because replicas that are never told ask it for the new master
-    void settle(Shard shard, Collection<NodeEntry> replicas, NodeEntry formerMaster) {
+    void reconfigure(Shard shard, Collection<NodeEntry> replicas, NodeEntry formerMaster) {
         forgetFormerNodes(shard);
         replicas.stream()
                 .sorted(Comparator.comparing(replica -> !replica.equals(formerMaster)))
                 .limit(shard.plain() ? shard.directives().parallelSyncs() : Integer.MAX_VALUE)
-                .forEach(replica -> tell(shard, replica));
+                .forEach(replica -> sendFollow(shard, replica));
     }
 
     /// Whether a replica follows the shard's master, or tries to.
@@ -101,13 +103,13 @@ public final class ReplicaReconfiguration {
         }
     }
 
-    private void tell(Shard shard, NodeEntry replica) {
+    private void sendFollow(Shard shard, NodeEntry replica) {
         var context = Context.ROOT.withCancellation();
         var former = lastCalls.put(replica.getId(), new FollowCall(clock.nowNs(), context));
         if (former != null) {
             former.context().cancel(null); // otherwise quick failovers would pile up threads for a silent replica
         }
-        events.tell("+slave-reconf-sent", shard, replica);
+        events.publish("+slave-reconf-sent", shard, replica);
         Thread.ofVirtual().name("follow " + replica.getId()).start(context.wrap(() -> follow(shard, replica)));
     }
 
@@ -128,7 +130,7 @@ public final class ReplicaReconfiguration {
         try {
             var reply = channels.node(shard, replica, FOLLOW_MS_MAX).follow(request(shard));
             if (!reply.getFollowing()) {
-                events.note(replica.getHost() + ":" + replica.getPort() + " does not follow " + master.getHost() + ":"
+                events.notice(replica.getHost() + ":" + replica.getPort() + " does not follow " + master.getHost() + ":"
                         + master.getPort() + ": " + reply.getReason());
             }
         } catch (StatusRuntimeException unanswered) {

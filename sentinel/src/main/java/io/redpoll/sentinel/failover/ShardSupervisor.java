@@ -47,7 +47,7 @@ final class ShardSupervisor {
     private final Health health;
     private final Events events;
     private final Elections elections;
-    private final ReplicaReconfiguration following;
+    private final ReplicaReconfiguration reconfiguration;
     private final FailoverCounts counts;
     private final Function<Shard, Authority> authority;
     private final MonotonicClock clock;
@@ -77,7 +77,7 @@ final class ShardSupervisor {
             Health health,
             Events events,
             Elections elections,
-            ReplicaReconfiguration following,
+            ReplicaReconfiguration reconfiguration,
             FailoverCounts counts,
             Function<Shard, Authority> authority,
             MonotonicClock clock,
@@ -88,7 +88,7 @@ final class ShardSupervisor {
         this.health = health;
         this.events = events;
         this.elections = elections;
-        this.following = following;
+        this.reconfiguration = reconfiguration;
         this.counts = counts;
         this.clock = clock;
         this.actedAtNs = changedAtNs;
@@ -110,11 +110,11 @@ final class ShardSupervisor {
             return target.get().epoch() == shard.epoch();
         }
         switch (diagnose(shard)) {
-            case WELL -> {
+            case HEALTHY -> {
                 lastWarning = "";
                 retryNs = RETRY_NS_MIN;
                 if (authority.apply(shard) != Authority.NONE) {
-                    following.settle(shard, node -> verdict(shard, node));
+                    reconfiguration.reconfigure(shard, node -> verdict(shard, node));
                 }
                 if (isKeepingDone(shard) || newShardId(shard).isPresent()) {
                     startAction();
@@ -140,7 +140,7 @@ final class ShardSupervisor {
 
     private Diagnosis diagnose(Shard shard) {
         var diagnosis = Diagnosis.of(shard, node -> verdict(shard, node), lastKnown(shard), authority.apply(shard));
-        if (diagnosis == Diagnosis.WELL
+        if (diagnosis == Diagnosis.HEALTHY
                 || shard.nodes().stream()
                         .allMatch(node -> health.of(node, shard).down())) {
             awaitingSinceNs = null;
@@ -155,7 +155,7 @@ final class ShardSupervisor {
                     ? "master " + shard.master().getHost() + ":"
                             + shard.master().getPort()
                     : "replicas that are down";
-            events.note(name + " waits for its " + awaited + ", for " + TimeUnit.NANOSECONDS.toSeconds(RETURN_NS_MAX)
+            events.notice(name + " waits for its " + awaited + ", for " + TimeUnit.NANOSECONDS.toSeconds(RETURN_NS_MAX)
                     + " s at most: the other nodes were down at the same time, and may lack the last writes");
             return diagnosis;
         }
@@ -216,7 +216,7 @@ final class ShardSupervisor {
                 }
                 case KEEP_MASTER -> keepMaster(shard.get());
                 case FAIL_OVER -> failOver(shard.get());
-                case WELL -> {
+                case HEALTHY -> {
                     if (isKeepingDone(shard.get())) {
                         keepData(KeepData.newBuilder());
                     }
@@ -272,7 +272,7 @@ final class ShardSupervisor {
             group.propose(ControlEntry.newBuilder()
                     .setInstalled(Installed.newBuilder().setShard(name).setEpoch(epoch)));
         }
-        events.note(name + " is led by " + newMaster.getHost() + ":" + newMaster.getPort() + " since epoch " + epoch);
+        events.notice(name + " is led by " + newMaster.getHost() + ":" + newMaster.getPort() + " since epoch " + epoch);
     }
 
     /// The shard id that a monitored master reports while it is active, if the group's state has another one.
@@ -297,7 +297,7 @@ final class ShardSupervisor {
                 .setEpoch(shard.epoch())
                 .setId(id.get());
         if (group.propose(ControlEntry.newBuilder().setIdentify(identify)).getAccepted()) {
-            events.note(name + " has the shard id " + id.get());
+            events.notice(name + " has the shard id " + id.get());
         } else {
             retryAtNs = clock.nowNs() + RETRY_NS_MAX;
         }
@@ -314,7 +314,7 @@ final class ShardSupervisor {
         long epoch = observation.status().getPosition().getEpoch();
         keepData(KeepData.newBuilder().setEpoch(epoch));
         if (elect(shard, Ballot.Candidacy.withDataUpTo(epoch))) {
-            events.note(name + ": a replica had been made a master, for instance by REPLICAOF NO ONE, and becomes a"
+            events.notice(name + ": a replica had been made a master, for instance by REPLICAOF NO ONE, and becomes a"
                     + " replica again");
         }
     }
@@ -361,15 +361,15 @@ final class ShardSupervisor {
     }
 
     private void failOver(Shard shard) throws IOException {
-        events.tell("+try-failover", shard, shard.master());
+        events.publish("+try-failover", shard, shard.master());
         if (!(health.hasCrashed(shard.master()) ? mayReplaceCrashedMaster(shard) : mayReplaceSilentMaster(shard))) {
             return;
         }
-        events.tell("+elected-leader", shard, shard.master());
+        events.publish("+elected-leader", shard, shard.master());
         if (elect(shard, Ballot.Candidacy.OPEN)) {
-            events.tell("+failover-end", shard, shard.master());
+            events.publish("+failover-end", shard, shard.master());
         } else {
-            events.tell("-failover-abort-no-good-slave", shard, shard.master());
+            events.publish("-failover-abort-no-good-slave", shard, shard.master());
         }
     }
 
@@ -384,14 +384,14 @@ final class ShardSupervisor {
         var obstacle = elections.obstacle(shard);
         if (obstacle.isPresent()) {
             postpone(obstacle.get());
-            events.tell("-failover-abort-no-good-slave", shard, shard.master());
+            events.publish("-failover-abort-no-good-slave", shard, shard.master());
             return false;
         }
         if (!canCommit(shard)) {
             return false;
         }
         if (!health.of(shard.master(), shard).objectivelyDown()) {
-            events.tell("-failover-abort-master-is-back", shard, shard.master());
+            events.publish("-failover-abort-master-is-back", shard, shard.master());
             return false;
         }
         return true;
@@ -424,14 +424,14 @@ final class ShardSupervisor {
         retryNs = RETRY_NS_MIN;
         electedEpoch = result.epoch();
         if (!newMaster.equals(shard.master())) {
-            events.tell("+promoted-slave", shard, newMaster);
+            events.publish("+promoted-slave", shard, newMaster);
             if (candidacy.equals(Ballot.Candidacy.OPEN)) {
                 counts.failedOver(name);
             }
         }
-        events.note(
+        events.notice(
                 name + " is led by " + newMaster.getHost() + ":" + newMaster.getPort() + " in epoch " + result.epoch());
-        group.state().shard(name).ifPresent(now -> following.settle(now, result.replicas(), shard.master()));
+        group.state().shard(name).ifPresent(now -> reconfiguration.reconfigure(now, result.replicas(), shard.master()));
         return true;
     }
 
@@ -445,7 +445,7 @@ final class ShardSupervisor {
     private void warn(String reason) {
         if (!lastWarning.equals(reason)) {
             lastWarning = reason;
-            events.note(name + " has no master yet: " + reason);
+            events.notice(name + " has no master yet: " + reason);
         }
     }
 
@@ -453,7 +453,7 @@ final class ShardSupervisor {
     ///
     /// @return the reason if it was not done; empty on success
     String handOver(HandOver handOver) throws IOException, InterruptedException {
-        if (!busy.tryAcquire(HandOver.TURN_MS_MAX, TimeUnit.MILLISECONDS)) {
+        if (!busy.tryAcquire(HandOver.LOCK_WAIT_MS_MAX, TimeUnit.MILLISECONDS)) {
             return "INPROG Failover already in progress";
         }
         Future<Boolean> election = null;

@@ -108,20 +108,20 @@ public final class ShardSupervisors {
     public boolean tick() {
         if (!leases.leads()) {
             supervisors.clear();
-            health.hurry(Set.of());
+            health.watchClosely(Set.of());
             return earlyElection.tick();
         }
         earlyElection.resignIfCutOff();
         var state = group.state();
         var down = health.objectivelyDown();
-        var unwell = new HashSet<String>();
+        var unhealthy = new HashSet<String>();
         boolean news = false;
         for (var shard : state.shards()) {
-            boolean isWell = supervisor(shard.name()).supervise(shard);
+            boolean isHealthy = supervisor(shard.name()).supervise(shard);
             boolean isDue = hasWrongMark(shard, down) || isAgreementDue(shard);
             news |= isDue;
-            if (!isWell || isDue || agreements.isDueSoon(shard)) {
-                unwell.add(shard.name());
+            if (!isHealthy || isDue || agreements.isDueSoon(shard)) {
+                unhealthy.add(shard.name());
             }
         }
         leases.forgetRemoved();
@@ -131,16 +131,16 @@ public final class ShardSupervisors {
         int candidates = plain.stream().mapToInt(discovery::candidatesHash).reduce(0, (hash, next) -> 31 * hash + next);
         if (candidates != explored) {
             news = true;
-            plain.forEach(shard -> unwell.add(shard.name()));
+            plain.forEach(shard -> unhealthy.add(shard.name()));
         }
         boolean explores = clock.nowNs() - roundAtNs >= ROUND_NS && !plain.isEmpty();
         if ((news || explores) && onRound.compareAndSet(false, true)) {
             roundAtNs = clock.nowNs();
             explored = candidates;
-            Thread.ofVirtual().name("round").start(() -> makeRound(state));
+            Thread.ofVirtual().name("round").start(() -> runRound(state));
         }
-        health.hurry(unwell);
-        return news || !unwell.isEmpty();
+        health.watchClosely(unhealthy);
+        return news || !unhealthy.isEmpty();
     }
 
     /// Tells a master that it needs no lease, unless it is monitored again or under another name.
@@ -210,7 +210,7 @@ public final class ShardSupervisors {
                         changedAtNs));
     }
 
-    private void makeRound(ControlState state) {
+    private void runRound(ControlState state) {
         try {
             mark(state, true);
             mark(state, false);
@@ -223,7 +223,7 @@ public final class ShardSupervisors {
                 }
             }
         } catch (IOException noAgreement) {
-            events.note("could not record what was found: " + noAgreement.getMessage());
+            events.notice("could not record what was found: " + noAgreement.getMessage());
         } finally {
             onRound.set(false);
         }
@@ -240,7 +240,7 @@ public final class ShardSupervisors {
                 slowToExplore.add(name);
             }
         } catch (IOException noAgreement) {
-            events.note("could not record what was found: " + noAgreement.getMessage());
+            events.notice("could not record what was found: " + noAgreement.getMessage());
         } finally {
             permits.release();
             exploring.remove(name);
@@ -300,7 +300,7 @@ public final class ShardSupervisors {
             var reason = supervisor(name).handOver(handOver);
             counts.handedOver(reason.isEmpty());
             if (reason.isEmpty() && !handOver.loss().isEmpty()) {
-                events.note(name + ": forced failover: " + handOver.loss());
+                events.notice(name + ": forced failover: " + handOver.loss());
             }
             var after = group.state().shard(name);
             if (after.isEmpty()) {

@@ -114,15 +114,15 @@ public final class VoterAgreements {
             return; // the health checks report a master that does not answer
         }
         if (group.state().isChangedBy(report.build()) && group.propose(report).getAccepted()) {
-            group.state().shard(shard.name()).ifPresent(now -> note(shard, now));
+            group.state().shard(shard.name()).ifPresent(now -> logChanges(shard, now));
         }
     }
 
-    private void note(Shard before, Shard now) {
+    private void logChanges(Shard before, Shard now) {
         if (now.strictReplicas() == before.strictReplicas() && now.voters().equals(before.voters())) {
             return;
         }
-        events.note(
+        events.notice(
                 now.strictReplicas() == 0
                         ? now.name() + " no longer replicates strictly: writes can be lost in a failover"
                         : "%s replicates strictly: %d of its replicas have each acknowledged write, and an election needs %d of its %d voters"

@@ -26,14 +26,14 @@ final class CrashDetector {
 
     /// For how long after the first failure the attempts are repeated every [#RETRY_NS]. While a process ends, its port
     /// may still accept connections and close them.
-    private static final long DOUBT_NS_MAX = TimeUnit.SECONDS.toNanos(1);
+    private static final long SUSPECT_NS_MAX = TimeUnit.SECONDS.toNanos(1);
 
     private int failures;
     private long failingSinceNs;
     private int refusals;
     private long refusedSinceNs;
     private volatile boolean hasAnswered;
-    private volatile boolean isInDoubt;
+    private volatile boolean isSuspect;
     private volatile boolean isGone;
 
     /// Called when the peer has answered.
@@ -41,16 +41,16 @@ final class CrashDetector {
         hasAnswered = true;
         failures = 0;
         refusals = 0;
-        isInDoubt = false;
+        isSuspect = false;
         isGone = false;
     }
 
     /// Called when a connection has ended, or could not be opened.
     ///
     /// @param isRefused whether the peer's machine refused it
-    /// @return whether [#isInDoubt()] or [#isGone()] has changed
+    /// @return whether [#isSuspect()] or [#isGone()] has changed
     boolean failed(boolean isRefused, long nowNs) {
-        boolean wasInDoubt = isInDoubt;
+        boolean wasSuspect = isSuspect;
         boolean wasGone = isGone;
         if (failures++ == 0) {
             failingSinceNs = nowNs;
@@ -61,20 +61,20 @@ final class CrashDetector {
         }
         // This result is kept until the peer answers, even if its machine fails, too.
         isGone |= hasAnswered && refusals >= COUNT_MIN && nowNs - refusedSinceNs >= CONFIRMATION_NS;
-        isInDoubt = hasAnswered && !isGone && nowNs - failingSinceNs < DOUBT_NS_MAX;
-        return isInDoubt != wasInDoubt || isGone != wasGone;
+        isSuspect = hasAnswered && !isGone && nowNs - failingSinceNs < SUSPECT_NS_MAX;
+        return isSuspect != wasSuspect || isGone != wasGone;
     }
 
-    /// Ends a doubt that no further failure has ended, because the peer has accepted a connection and is silent.
-    void endDoubtIfDue(long nowNs) {
-        if (isInDoubt && nowNs - failingSinceNs >= DOUBT_NS_MAX) {
-            isInDoubt = false;
+    /// Ends a suspicion that no further failure has ended, because the peer has accepted a connection and is silent.
+    void endSuspicionIfDue(long nowNs) {
+        if (isSuspect && nowNs - failingSinceNs >= SUSPECT_NS_MAX) {
+            isSuspect = false;
         }
     }
 
     /// Whether to connect again soon, because the peer's process may have ended.
-    boolean isInDoubt() {
-        return isInDoubt;
+    boolean isSuspect() {
+        return isSuspect;
     }
 
     /// Whether the peer's process has ended.

@@ -37,26 +37,26 @@ import org.jspecify.annotations.Nullable;
 /// failure.
 public final class Health implements AutoCloseable {
     /// How often sentinels contact each other if there is no problem, to know which ones are running.
-    public static final int ACQUAINTANCE_MS = 2_000;
+    public static final int SENTINEL_PING_PERIOD_MS = 2_000;
 
     private static final long MS = 1_000_000;
 
     /// If this process is delayed for longer than this, the delay is logged.
-    private static final long STANDSTILL_NS = 500 * MS;
+    private static final long LOGGED_DELAY_NS_MIN = 500 * MS;
 
     /// The interval of the checks while a reply is missing.
-    private static final long DOUBT_PAUSE_NS = 10 * MS;
+    private static final long SUSPECT_CHECK_NS = 10 * MS;
 
-    private static final long DOUBT_PAUSE_NS_PER_NODE = 25_000;
+    private static final long SUSPECT_CHECK_NS_PER_NODE = 25_000;
 
     /// Replies usually take less than this.
     private static final long ANSWER_NS = 50 * MS;
 
     /// The period of the requests to the nodes of a shard that needs attention.
-    private static final long HURRIED_PERIOD_NS = 50 * MS;
+    private static final long FAST_PERIOD_NS = 50 * MS;
 
     /// From this many such shards on, the period is longer, so that the load stays about the same.
-    private static final int HURRIED_SHARDS_MAX = 8;
+    private static final int FAST_SHARDS_MAX = 8;
 
     /// To how many new nodes this sentinel connects at the same time. With a thousand at once, all attempts would time
     /// out and begin again.
@@ -65,19 +65,19 @@ public final class Health implements AutoCloseable {
     /// After this time, a new node that does not answer no longer holds up the others.
     private static final long CONNECTING_NS_MAX = 3_000 * MS;
 
-    private static final long CONSULTATION_NS = 10 * MS;
+    private static final long OPINION_PERIOD_NS = 10 * MS;
 
     /// The interval at which the other sentinels are asked about a node that has been down for long.
-    private static final long LATER_CONSULTATION_NS = 250 * MS;
+    private static final long SLOW_OPINION_PERIOD_NS = 250 * MS;
 
-    private static final long LATER_NS = 5_000 * MS;
+    private static final long SLOW_OPINIONS_AFTER_NS = 5_000 * MS;
 
     private final Supplier<ControlState> states;
     private final SentinelEntry self;
     private final Probes probes;
     private final Events events;
     private final MonotonicClock clock;
-    private final Runnable onNews;
+    private final Runnable onChange;
     private final SuspendAwareClock time;
     private final Opinions opinions;
     private final Map<String, WatchedNode> nodes = new ConcurrentHashMap<>();
@@ -96,24 +96,24 @@ public final class Health implements AutoCloseable {
     private Set<String> unwell = Set.of();
 
     /// The period of the requests to their nodes.
-    private long hurriedPeriodNs = HURRIED_PERIOD_NS;
+    private long fastPeriodNs = FAST_PERIOD_NS;
 
-    /// @param onNews called when the next [#tick()] should run at once; on the event loop
+    /// @param onChange called when the next [#tick()] should run at once; on the event loop
     public Health(
             Supplier<ControlState> states,
             SentinelEntry self,
             Probes probes,
             Events events,
             MonotonicClock clock,
-            Runnable onNews) {
+            Runnable onChange) {
         this.states = states;
         this.self = self;
         this.probes = probes;
         this.events = events;
         this.clock = clock;
-        this.onNews = onNews;
+        this.onChange = onChange;
         this.time = new SuspendAwareClock(clock);
-        this.opinions = new Opinions(clock, time, probes, onNews, this::ownKey);
+        this.opinions = new Opinions(clock, time, probes, onChange, this::ownKey);
         this.startedAtNs = clock.nowNs();
     }
 
@@ -122,8 +122,8 @@ public final class Health implements AutoCloseable {
     /// @return nanoseconds until the next call is due; the caller may also call earlier
     public long tick() {
         long lateNs = time.begins();
-        if (lateNs > STANDSTILL_NS) {
-            events.note("was suspended or got no processor time for " + TimeUnit.NANOSECONDS.toMillis(lateNs)
+        if (lateNs > LOGGED_DELAY_NS_MIN) {
+            events.notice("was suspended or got no processor time for " + TimeUnit.NANOSECONDS.toMillis(lateNs)
                     + " ms: missing replies in this time are ignored");
         }
         var state = states.get();
@@ -137,10 +137,10 @@ public final class Health implements AutoCloseable {
                 node.tick(periodNsMax(node));
             }
         }
-        doubtMyself();
+        detectOwnNetworkOutage();
         nodes.values().forEach(this::reassess);
-        nodes.values().forEach(this::logMissingRight);
-        opinions.tick(consultationNs());
+        nodes.values().forEach(this::logMissingPermission);
+        opinions.tick(opinionPeriodNs());
         nodes.values().forEach(this::countVotes);
         long pauseNs = pauseNs();
         time.planned(pauseNs);
@@ -148,15 +148,14 @@ public final class Health implements AutoCloseable {
     }
 
     /// Makes the heartbeats to the nodes of these shards more frequent, until the next call.
-    public void hurry(Set<String> shardNames) {
+    public void watchClosely(Set<String> shardNames) {
         unwell = shardNames;
         // A power of two, because each change of the period causes a request.
-        hurriedPeriodNs =
-                HURRIED_PERIOD_NS * Math.max(1, 2 * Integer.highestOneBit(unwell.size() / HURRIED_SHARDS_MAX));
+        fastPeriodNs = FAST_PERIOD_NS * Math.max(1, 2 * Integer.highestOneBit(unwell.size() / FAST_SHARDS_MAX));
     }
 
     private long periodNsMax(WatchedNode node) {
-        return unwell.contains(node.shard().name()) ? hurriedPeriodNs : Long.MAX_VALUE;
+        return unwell.contains(node.shard().name()) ? fastPeriodNs : Long.MAX_VALUE;
     }
 
     private void startQueued() {
@@ -198,7 +197,7 @@ public final class Health implements AutoCloseable {
                 if (watched != null) {
                     watched.close();
                 }
-                var added = new WatchedNode(shard, node, clock, time, probes, onNews);
+                var added = new WatchedNode(shard, node, clock, time, probes, onChange);
                 nodes.put(key(node), added);
                 queued.add(added);
             }
@@ -223,12 +222,12 @@ public final class Health implements AutoCloseable {
                 && a.getPeerPort() == b.getPeerPort();
     }
 
-    private void doubtMyself() {
+    private void detectOwnNetworkOutage() {
         boolean isRestored = unreachable.stream().anyMatch(node -> !isCutOff(node));
         var silent = nodes.values().stream().filter(Health::isCutOff).collect(Collectors.toSet());
         if (isRestored && !silent.isEmpty()) {
-            silent.forEach(WatchedNode::forgiveOnce);
-            events.note("the network works again: most nodes had not answered, and the first ones answer now."
+            silent.forEach(WatchedNode::restartTimeoutOnce);
+            events.notice("the network works again: most nodes had not answered, and the first ones answer now."
                     + " Restarting the timeout of the other "
                     + silent.size() + " nodes");
         }
@@ -246,24 +245,24 @@ public final class Health implements AutoCloseable {
         }
         node.down = down;
         node.downSinceNs = clock.nowNs();
-        events.tell(down ? "+sdown" : "-sdown", node.shard(), node.node());
+        events.publish(down ? "+sdown" : "-sdown", node.shard(), node.node());
     }
 
-    private void logMissingRight(WatchedNode node) {
-        var refusal = node.missingRight();
+    private void logMissingPermission(WatchedNode node) {
+        var refusal = node.missingPermission();
         if (!refusal.isEmpty() && !refusal.equals(node.loggedRefusal)) {
-            events.note("Cannot change the role of " + node.node().getHost() + ":"
+            events.notice("Cannot change the role of " + node.node().getHost() + ":"
                     + node.node().getPort() + " in a failover: " + refusal);
         }
         node.loggedRefusal = refusal;
     }
 
-    private long consultationNs() {
-        long periodNs = ACQUAINTANCE_MS * MS;
+    private long opinionPeriodNs() {
+        long periodNs = SENTINEL_PING_PERIOD_MS * MS;
         for (var node : nodes.values()) {
             if (node.down) {
-                boolean isSettled = node.objectivelyDown || clock.nowNs() - node.downSinceNs > LATER_NS;
-                periodNs = Math.min(periodNs, isSettled ? LATER_CONSULTATION_NS : CONSULTATION_NS);
+                boolean isSettled = node.objectivelyDown || clock.nowNs() - node.downSinceNs > SLOW_OPINIONS_AFTER_NS;
+                periodNs = Math.min(periodNs, isSettled ? SLOW_OPINION_PERIOD_NS : OPINION_PERIOD_NS);
             }
         }
         return periodNs;
@@ -281,36 +280,36 @@ public final class Health implements AutoCloseable {
             return; // As in Redis, other sentinels are not asked about replicas.
         }
         if (objectivelyDown) {
-            events.tell("+odown", node.shard(), node.node(), "#quorum " + votes + "/" + quorum);
+            events.publish("+odown", node.shard(), node.node(), "#quorum " + votes + "/" + quorum);
         } else {
-            events.tell("-odown", node.shard(), node.node());
+            events.publish("-odown", node.shard(), node.node());
         }
     }
 
     /// The time until the next request is due, or until a node may count as down. The opinions of other sentinels
     /// expire after a second, so they are asked again before that.
     private long pauseNs() {
-        if (opinions.isInDoubt()) {
-            return doubtPauseNs();
+        if (opinions.isSuspect()) {
+            return suspectCheckNs();
         }
         long nowNs = clock.nowNs();
-        long pauseNs = queued.isEmpty() ? consultationNs() : doubtPauseNs();
+        long pauseNs = queued.isEmpty() ? opinionPeriodNs() : suspectCheckNs();
         for (var node : nodes.values()) {
             long periodNs = Math.min(node.periodNs(), periodNsMax(node));
             pauseNs = Math.min(pauseNs, periodNs - Math.floorMod(nowNs, periodNs));
-            boolean isDoubtful = node.down
-                    ? !node.objectivelyDown && nowNs - node.downSinceNs < LATER_NS
-                    : node.isInDoubt() || node.silenceNs() > node.graceNs() + ANSWER_NS;
-            if (isDoubtful) {
-                return doubtPauseNs();
+            boolean isSuspect = node.down
+                    ? !node.objectivelyDown && nowNs - node.downSinceNs < SLOW_OPINIONS_AFTER_NS
+                    : node.isSuspect() || node.silenceNs() > node.graceNs() + ANSWER_NS;
+            if (isSuspect) {
+                return suspectCheckNs();
             }
         }
         return pauseNs;
     }
 
     /// Longer in a large cluster, because each check looks at all nodes.
-    private long doubtPauseNs() {
-        return Math.max(DOUBT_PAUSE_NS, nodes.size() * DOUBT_PAUSE_NS_PER_NODE);
+    private long suspectCheckNs() {
+        return Math.max(SUSPECT_CHECK_NS, nodes.size() * SUSPECT_CHECK_NS_PER_NODE);
     }
 
     /// The state of a node of a shard.
@@ -390,14 +389,14 @@ public final class Health implements AutoCloseable {
     public boolean hasCrashedMaster() {
         return nodes.values().stream()
                 .filter(node -> node.isMaster() && node.objectivelyDown && node.hasCrashed())
-                .anyMatch(node -> clock.nowNs() - node.downSinceNs < LATER_NS);
+                .anyMatch(node -> clock.nowNs() - node.downSinceNs < SLOW_OPINIONS_AFTER_NS);
     }
 
     /// A node that has been down for some seconds, although a majority of the sentinels reach it; empty if there is
     /// none.
-    public Optional<NodeEntry> downOnlyHere() {
+    public Optional<NodeEntry> onlySubjectivelyDown() {
         return nodes.values().stream()
-                .filter(node -> node.down && clock.nowNs() - node.downSinceNs > LATER_NS)
+                .filter(node -> node.down && clock.nowNs() - node.downSinceNs > SLOW_OPINIONS_AFTER_NS)
                 .map(WatchedNode::node)
                 .filter(node -> opinions.isMajority(sentinelsReaching(node).size()))
                 .findAny();

@@ -24,9 +24,9 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     private final Probe probe;
     private final CrashDetector refusals = new CrashDetector();
 
-    private boolean isUnderWay;
+    private boolean isInFlight;
     private boolean isRetryDue;
-    private boolean wasForgiven;
+    private boolean wasTimeoutRestarted;
 
     private volatile long askedAtNs;
     private volatile long answeredAtNs;
@@ -63,17 +63,17 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     /// several of them wakes up only once. Sends more often while the peer's process may have ended.
     void tick(long usualPeriodNs) {
         long nowNs = clock.nowNs();
-        refusals.endDoubtIfDue(time.nowNs());
-        long periodNs = refusals.isInDoubt() ? Math.min(usualPeriodNs, CrashDetector.RETRY_NS) : usualPeriodNs;
-        if (isUnderWay && nowNs - askedAtNs > REPLY_NS_MAX) {
+        refusals.endSuspicionIfDue(time.nowNs());
+        long periodNs = refusals.isSuspect() ? Math.min(usualPeriodNs, CrashDetector.RETRY_NS) : usualPeriodNs;
+        if (isInFlight && nowNs - askedAtNs > REPLY_NS_MAX) {
             probe.reset();
             isFirstContact = false;
-            isUnderWay = false;
+            isInFlight = false;
             isRetryDue = true;
         }
         boolean isDue = isRetryDue || Math.floorDiv(nowNs, periodNs) != Math.floorDiv(askedAtNs, periodNs);
-        if (isDue && !isUnderWay) {
-            isUnderWay = true;
+        if (isDue && !isInFlight) {
+            isInFlight = true;
             isRetryDue = false;
             askedAtNs = nowNs;
             missing();
@@ -101,13 +101,13 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     @Override
     public void answered(R reply) {
         isFirstContact = false;
-        isUnderWay = false;
+        isInFlight = false;
 
         refusals.answered();
         misconfiguration = "";
         if (accepts.test(reply)) {
             answeredAtNs = time.nowNs();
-            wasForgiven = false;
+            wasTimeoutRestarted = false;
             isSilent = false;
             isRefused = false;
             isBroken = false;
@@ -115,19 +115,19 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     }
 
     @Override
-    public void broke(boolean refused) {
-        boolean wasAtRest = !isUnderWay;
+    public void onDisconnect(boolean refused) {
+        boolean wasIdle = !isInFlight;
         isFirstContact = false;
-        isUnderWay = false;
+        isInFlight = false;
 
         isRefused = refused;
         isBroken = true;
         missing();
-        boolean isNews = refusals.failed(refused, time.nowNs());
+        boolean hasChanged = refusals.failed(refused, time.nowNs());
         // Limit the rate of retries, because a peer with too many clients replies with an error and disconnects every
         // time.
-        isRetryDue |= wasAtRest && clock.nowNs() - askedAtNs >= CrashDetector.RETRY_NS;
-        if (isRetryDue || isNews) {
+        isRetryDue |= wasIdle && clock.nowNs() - askedAtNs >= CrashDetector.RETRY_NS;
+        if (isRetryDue || hasChanged) {
             onBreak.run();
         }
     }
@@ -171,8 +171,8 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     }
 
     /// Whether the peer's process may have ended, which will be known soon.
-    boolean isInDoubt() {
-        return refusals.isInDoubt();
+    boolean isSuspect() {
+        return refusals.isSuspect();
     }
 
     /// Whether the peer's process has ended: its machine has refused connections for long enough.
@@ -180,16 +180,16 @@ final class Heartbeat<R> implements Probe.Listener<R> {
         return refusals.isGone();
     }
 
-    /// Like [#forgive()], but at most once between two replies.
-    void forgiveOnce() {
-        if (!wasForgiven) {
-            wasForgiven = true;
-            forgive();
+    /// Like [#restartTimeout()], but at most once between two replies.
+    void restartTimeoutOnce() {
+        if (!wasTimeoutRestarted) {
+            wasTimeoutRestarted = true;
+            restartTimeout();
         }
     }
 
     /// Restarts the measurement from zero.
-    void forgive() {
+    void restartTimeout() {
         long nowNs = time.nowNs();
         answeredAtNs = nowNs;
         silentSinceNs = nowNs;

@@ -108,8 +108,8 @@ final class Opinions implements AutoCloseable {
     }
 
     /// Whether a sentinel may have crashed, which will be known soon.
-    boolean isInDoubt() {
-        return others.values().stream().anyMatch(other -> other.heartbeat.isInDoubt());
+    boolean isSuspect() {
+        return others.values().stream().anyMatch(other -> other.heartbeat.isSuspect());
     }
 
     /// How many of the others considered the node to be down within the last second.

@@ -25,10 +25,10 @@ final class WatchedNode implements AutoCloseable {
     private static final long INFO_PERIOD_MS = 1_000;
 
     private final MonotonicClock clock;
-    private final Runnable onNews;
+    private final Runnable onChange;
     private final Heartbeat<StatusReply> status;
     private final Heartbeat<String> ping;
-    private final @Nullable Heartbeat<String> infoOfPlain;
+    private final @Nullable Heartbeat<String> infoHeartbeat;
 
     private volatile Shard shard;
     private volatile NodeEntry node;
@@ -44,20 +44,25 @@ final class WatchedNode implements AutoCloseable {
     /// The last refusal to change the role that was logged.
     String loggedRefusal = "";
 
-    /// @param onNews called when the node's role has changed, or when its connection fails
+    /// @param onChange called when the node's role has changed, or when its connection fails
     WatchedNode(
-            Shard shard, NodeEntry node, MonotonicClock clock, SuspendAwareClock time, Probes probes, Runnable onNews) {
+            Shard shard,
+            NodeEntry node,
+            MonotonicClock clock,
+            SuspendAwareClock time,
+            Probes probes,
+            Runnable onChange) {
         this.shard = shard;
         this.node = node;
         this.clock = clock;
-        this.onNews = onNews;
+        this.onChange = onChange;
         status = new Heartbeat<>(
-                clock, time, listener -> probes.status(node, this::shard, listener), this::heard, onNews);
+                clock, time, listener -> probes.status(node, this::shard, listener), this::heard, onChange);
         ping = new Heartbeat<>(
-                clock, time, listener -> probes.ping(node, this::directives, listener), reply -> true, onNews);
-        infoOfPlain = shard.plain()
+                clock, time, listener -> probes.ping(node, this::directives, listener), reply -> true, onChange);
+        infoHeartbeat = shard.plain()
                 ? new Heartbeat<>(
-                        clock, time, listener -> probes.info(node, this::shard, listener), this::informed, () -> {})
+                        clock, time, listener -> probes.info(node, this::shard, listener), this::onInfo, () -> {})
                 : null;
     }
 
@@ -80,7 +85,7 @@ final class WatchedNode implements AutoCloseable {
     /// Applies changes of the group's state. The timeout starts again if the directives have changed.
     void update(Shard newShard, NodeEntry newNode) {
         if (!newShard.directives().equals(shard.directives())) {
-            forgive();
+            restartTimeout();
             status.askSoon(); // the request tells the node the duration of its write lease
         }
         shard = newShard;
@@ -99,7 +104,7 @@ final class WatchedNode implements AutoCloseable {
         var before = observation;
         observation = new Observation(reply, status.askedAtNs());
         if (before == null || !sameRole(before.status(), reply)) {
-            onNews.run();
+            onChange.run();
         }
         return true;
     }
@@ -112,11 +117,11 @@ final class WatchedNode implements AutoCloseable {
                 && a.getLinkUp() == b.getLinkUp();
     }
 
-    private boolean informed(String reply) {
+    private boolean onInfo(String reply) {
         boolean isFirst = info.text().isEmpty();
         info = new ReplicationInfo(reply);
         if (isFirst) {
-            onNews.run();
+            onChange.run();
         }
         return true;
     }
@@ -129,8 +134,8 @@ final class WatchedNode implements AutoCloseable {
 
         status.tick(periodNsMax < Long.MAX_VALUE || status.isSilent() ? periodNs : PINGS * periodNs);
         ping.tick(periodNs);
-        if (infoOfPlain != null) {
-            infoOfPlain.tick(INFO_PERIOD_MS * MS);
+        if (infoHeartbeat != null) {
+            infoHeartbeat.tick(INFO_PERIOD_MS * MS);
         }
     }
 
@@ -169,8 +174,8 @@ final class WatchedNode implements AutoCloseable {
     }
 
     /// Whether the node may have crashed, which will be known soon.
-    boolean isInDoubt() {
-        return directives().detectsCrashes() && (status.isInDoubt() || ping.isInDoubt());
+    boolean isSuspect() {
+        return directives().detectsCrashes() && (status.isSuspect() || ping.isSuspect());
     }
 
     /// Whether the node's process has ended: both connections are refused.
@@ -181,22 +186,22 @@ final class WatchedNode implements AutoCloseable {
     /// Why the node does not let this sentinel change its role; empty if it does, or if that is not known.
     String refusal() {
         var login = status.misconfiguration();
-        return login.isEmpty() ? missingRight() : login;
+        return login.isEmpty() ? missingPermission() : login;
     }
 
-    String missingRight() {
+    String missingPermission() {
         var last = observation;
         return last == null ? "" : last.status().getFailoverRefusal();
     }
 
-    void forgiveOnce() {
-        status.forgiveOnce();
-        ping.forgiveOnce();
+    void restartTimeoutOnce() {
+        status.restartTimeoutOnce();
+        ping.restartTimeoutOnce();
     }
 
-    private void forgive() {
-        status.forgive();
-        ping.forgive();
+    private void restartTimeout() {
+        status.restartTimeout();
+        ping.restartTimeout();
     }
 
     /// The last reply of this node.
@@ -225,8 +230,8 @@ final class WatchedNode implements AutoCloseable {
     public void close() {
         status.close();
         ping.close();
-        if (infoOfPlain != null) {
-            infoOfPlain.close();
+        if (infoHeartbeat != null) {
+            infoHeartbeat.close();
         }
     }
 }

@@ -142,7 +142,7 @@ final class ControlMachine extends BaseStateMachine {
             state = new ControlState(ControlSnapshot.parseFrom(in));
         }
         setLastAppliedTermIndex(latest.getTermIndex());
-        tell(before, state, ControlEntry.getDefaultInstance(), true);
+        notifyListeners(before, state, ControlEntry.getDefaultInstance(), true);
     }
 
     /// To Ratis, snapshots that it cannot read look like none.
@@ -265,7 +265,7 @@ final class ControlMachine extends BaseStateMachine {
         }
         state = applied.state();
         if (applied.outcome().getAccepted()) {
-            tell(before, state, entry, isNew);
+            notifyListeners(before, state, entry, isNew);
         }
         return entry.hasProposal()
                 ? applied.outcome().toBuilder().setMap(state.map()).build()
@@ -279,7 +279,7 @@ final class ControlMachine extends BaseStateMachine {
         return refusal(reason);
     }
 
-    private void tell(ControlState before, ControlState after, ControlEntry entry, boolean isNew) {
+    private void notifyListeners(ControlState before, ControlState after, ControlEntry entry, boolean isNew) {
         for (var listener : listeners) {
             if (isNew) {
                 listener.applied(before, after, entry);

@@ -39,7 +39,7 @@ final class RaftMessages {
 
     /// Terms and indexes may exceed the time in milliseconds by this much. With a fixed limit, a forged term at
     /// the limit would prevent all further elections.
-    private static final long COUNTER_LEAD_MAX = 1L << 50;
+    private static final long COUNTER_AHEAD_OF_CLOCK_MAX = 1L << 50;
 
     private RaftMessages() {}
 
@@ -127,7 +127,7 @@ final class RaftMessages {
 
     /// Keeps a term or an index from overflowing.
     static void checkCounter(long counter) throws IOException {
-        require(counter >= 0 && counter <= COUNTER_LEAD_MAX + System.currentTimeMillis(), "term or index");
+        require(counter >= 0 && counter <= COUNTER_AHEAD_OF_CLOCK_MAX + System.currentTimeMillis(), "term or index");
     }
 
     /// Checks the members before and after a change.

@@ -19,7 +19,7 @@ final class ShownState {
     private volatile ControlState shown = ControlState.empty();
 
     @GuardedBy("this")
-    private ControlState ofLog = ControlState.empty();
+    private ControlState appliedState = ControlState.empty();
 
     @GuardedBy("this")
     private boolean isHeld;
@@ -34,7 +34,7 @@ final class ShownState {
 
     /// Returns the listener for a log that is applied from its beginning.
     synchronized StateListener ofNewLog() {
-        ofLog = ControlState.empty();
+        appliedState = ControlState.empty();
         return new StateListener() {
             @Override
             public void applied(ControlState before, ControlState after, ControlEntry entry) {
@@ -48,13 +48,13 @@ final class ShownState {
         };
     }
 
-    private synchronized void show(ControlState state, Consumer<StateListener> tell) {
-        ofLog = state;
+    private synchronized void show(ControlState state, Consumer<StateListener> notification) {
+        appliedState = state;
         if (!isHeld) {
             shown = state;
             for (var listener : listeners) {
                 try {
-                    tell.accept(listener);
+                    notification.accept(listener);
                 } catch (RuntimeException failure) { // Ratis would stop this member
                     LOG.log(Level.WARNING, "A part of this sentinel has missed a change of the state", failure);
                 }
@@ -71,7 +71,7 @@ final class ShownState {
         if (isHeld) {
             isHeld = false;
             var before = shown;
-            var after = ofLog;
+            var after = appliedState;
             show(after, listener -> listener.applied(before, after, ControlEntry.getDefaultInstance()));
         }
     }

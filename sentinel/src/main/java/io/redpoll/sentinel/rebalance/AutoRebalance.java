@@ -65,14 +65,14 @@ public final class AutoRebalance implements AutoCloseable {
         try {
             while (true) {
                 Thread.sleep(PERIOD_MS);
-                lookIfLeading();
+                checkIfLeader();
             }
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void lookIfLeading() {
+    private void checkIfLeader() {
         try {
             if (group.leads()) {
                 look();
@@ -80,7 +80,7 @@ public final class AutoRebalance implements AutoCloseable {
                 forget();
             }
         } catch (RuntimeException failure) {
-            events.note("cannot compare the load of the shards, trying again: " + failure);
+            events.notice("cannot compare the load of the shards, trying again: " + failure);
         }
     }
 
@@ -153,15 +153,15 @@ public final class AutoRebalance implements AutoCloseable {
 
     private void act(RebalanceMode mode, ClusterMap map, SlotPlan plan, SlotLoads loads) {
         var wanted = plan.steps().isEmpty() ? "" : text(plan);
-        boolean isNews = !wanted.isEmpty() && advice.isEmpty();
+        boolean hasChanged = !wanted.isEmpty() && advice.isEmpty();
         advice = wanted;
         if (wanted.isEmpty()) {
             return;
         }
         if (mode == RebalanceMode.ON) {
             move(map, policy.begin(plan, loads.bytes(), clock.nowNs()));
-        } else if (isNews) {
-            events.note("The load of the shards differs. cluster-auto-rebalance on would move " + wanted);
+        } else if (hasChanged) {
+            events.notice("The load of the shards differs. cluster-auto-rebalance on would move " + wanted);
         }
     }
 
@@ -181,7 +181,7 @@ public final class AutoRebalance implements AutoCloseable {
         var source = steps.getFirst().source();
         var target = steps.getFirst().target();
         var refusal = move(map, source, target, slots);
-        events.note("Rebalancing: "
+        events.notice("Rebalancing: "
                 + (refusal.isEmpty() ? "" : "cannot move ")
                 + "slots " + SlotRanges.text(SlotRanges.ranges(slots)) + " from " + source.getName() + " to "
                 + target.getName()

@@ -15,7 +15,7 @@ import java.util.Map;
 /// slot, so that it continues when a slot moves.
 final class LoadHistory {
     /// The weight of a new value in the average.
-    private static final double PART = 0.1;
+    private static final double SMOOTHING_FACTOR = 0.1;
 
     private final double[] processorShares = new double[HashSlot.COUNT];
 
@@ -74,7 +74,7 @@ final class LoadHistory {
                 int slot = slots[i];
                 if (isMeasured) {
                     double share = Math.max(0, now.getProcessorUs(i) - before.getProcessorUs(i)) / (double) tookUs;
-                    processorShares[slot] += PART * (share - processorShares[slot]);
+                    processorShares[slot] += SMOOTHING_FACTOR * (share - processorShares[slot]);
                 }
                 loads.set(slot, isKnown ? now.getKeys(i) : 0, isKnown ? now.getBytes(i) : 0, processorShares[slot]);
             }

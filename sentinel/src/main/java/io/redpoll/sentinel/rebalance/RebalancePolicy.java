@@ -22,21 +22,21 @@ import java.util.stream.Collectors;
 /// when further moves would change little. A slot that has moved is not moved again for an hour.
 final class RebalancePolicy {
     /// Moves begin if they would change the load of a shard by more than this fraction of the mean load.
-    private static final double BEGIN_GAIN = 0.10;
+    private static final double START_GAIN_MIN = 0.10;
 
     /// Moves end if further moves would change the load of a shard by less than this fraction.
-    private static final double GO_ON_GAIN = 0.03;
+    private static final double CONTINUE_GAIN_MIN = 0.03;
 
     /// How many consecutive checks must find worthwhile moves before moves begin.
-    private static final int LOOKS = 6;
+    private static final int CHECKS_BEFORE_START = 6;
 
     /// Slots are moved in steps of a few seconds, so that the load can be checked again in between, and a
     /// failure does not last long.
-    static final int SLOTS_AT_ONCE = 1000;
+    static final int BATCH_SLOTS = 1000;
 
-    static final long BYTES_AT_ONCE = 100 << 20;
+    static final long BATCH_BYTES = 100 << 20;
 
-    private static final long REST_NS = TimeUnit.HOURS.toNanos(1);
+    private static final long SLOT_COOLDOWN_NS = TimeUnit.HOURS.toNanos(1);
 
     /// When the last move of each slot began. A failed one counts, too: the slot may be larger than its estimate.
     private final Map<Integer, Long> movedAtNs = new HashMap<>();
@@ -47,31 +47,31 @@ final class RebalancePolicy {
     /// Ids of the shards that had no slots at the last check.
     private Set<String> empty = Set.of();
 
-    private int looks;
+    private int checkCount;
     private boolean isMoving;
 
     /// All moves that are worthwhile. Called periodically.
     ///
     /// @param weights weight of each slot
     SlotPlan look(List<ShardEntry> shards, long[] weights, long nowNs) {
-        movedAtNs.values().removeIf(atNs -> nowNs - atNs > REST_NS);
-        var resting = new BitSet();
-        movedAtNs.keySet().forEach(resting::set);
+        movedAtNs.values().removeIf(atNs -> nowNs - atNs > SLOT_COOLDOWN_NS);
+        var coolingDown = new BitSet();
+        movedAtNs.keySet().forEach(coolingDown::set);
         used.retainAll(shards.stream().map(ShardEntry::getId).collect(Collectors.toSet()));
         var candidates = shards.stream().filter(this::mayHaveSlots).toList();
         empty = shards.stream()
                 .filter(shard -> shard.getSlotsCount() == 0)
                 .map(ShardEntry::getId)
                 .collect(Collectors.toSet());
-        var plan = SlotPlan.rebalance(candidates, weights, resting);
+        var plan = SlotPlan.rebalance(candidates, weights, coolingDown);
         double gain = gain(plan, candidates, weights);
-        if (gain < (isMoving ? GO_ON_GAIN : BEGIN_GAIN)) {
+        if (gain < (isMoving ? CONTINUE_GAIN_MIN : START_GAIN_MIN)) {
             forget();
             return new SlotPlan(List.of());
         }
-        looks++;
+        checkCount++;
         boolean hasNewShard = candidates.stream().anyMatch(shard -> shard.getSlotsCount() == 0);
-        return isMoving || hasNewShard || looks >= LOOKS ? plan : new SlotPlan(List.of());
+        return isMoving || hasNewShard || checkCount >= CHECKS_BEFORE_START ? plan : new SlotPlan(List.of());
     }
 
     /// Whether a shard has slots or may get some. A shard that has lost all its slots gets none, because it will be
@@ -125,11 +125,11 @@ final class RebalancePolicy {
         isMoving = true;
         var first = plan.steps().getFirst();
         var steps = new ArrayList<Step>();
-        long bytesLeft = BYTES_AT_ONCE;
+        long bytesLeft = BATCH_BYTES;
         for (var step : plan.steps()) {
             boolean isSame =
                     step.source().equals(first.source()) && step.target().equals(first.target());
-            if (isSame && bytesLeft > 0 && steps.size() < SLOTS_AT_ONCE) {
+            if (isSame && bytesLeft > 0 && steps.size() < BATCH_SLOTS) {
                 steps.add(step);
                 bytesLeft -= bytes[step.slot()];
                 movedAtNs.put(step.slot(), nowNs);
@@ -140,7 +140,7 @@ final class RebalancePolicy {
 
     /// Called when no moves are worthwhile any more, or when they are switched off.
     void forget() {
-        looks = 0;
+        checkCount = 0;
         isMoving = false;
     }
 }

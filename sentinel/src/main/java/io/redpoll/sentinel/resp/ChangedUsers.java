@@ -21,7 +21,7 @@ final class ChangedUsers {
         this.last = rules();
     }
 
-    synchronized void note() {
+    synchronized void record() {
         var now = rules();
         var names = new HashSet<>(last.keySet());
         names.addAll(now.keySet());

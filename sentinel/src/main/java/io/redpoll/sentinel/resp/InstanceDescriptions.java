@@ -192,6 +192,6 @@ final class InstanceDescriptions {
     /// `down-after-milliseconds`, but at least three times the usual interval at which sentinels contact each
     /// other.
     private static boolean isSilent(Shard shard, long silentMs) {
-        return silentMs > Math.max(shard.directives().downAfterMs(), 3 * Health.ACQUAINTANCE_MS);
+        return silentMs > Math.max(shard.directives().downAfterMs(), 3 * Health.SENTINEL_PING_PERIOD_MS);
     }
 }

@@ -98,13 +98,13 @@ final class LocalCommands implements Family {
             if (name.matches("announce-(ip|port)")
                     && !value.equals(before.get(name))
                     && !configuration.peers().isEmpty()) {
-                events.note("The new " + name + " takes effect when this sentinel is restarted");
+                events.notice("The new " + name + " takes effect when this sentinel is restarted");
             }
         });
         try {
             configuration.file().write();
         } catch (IOException e) {
-            events.note(
+            events.notice(
                     "The settings of SENTINEL CONFIG SET are lost at the next start: cannot write " + ErrorText.of(e));
         }
     }

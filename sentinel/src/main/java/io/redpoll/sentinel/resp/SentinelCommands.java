@@ -253,14 +253,14 @@ public final class SentinelCommands implements Family {
         DeferredWork.reply(call, () -> {
             var reply = plane.control().handOver(request);
             if (!reply.getDone()) {
-                throw new CommandException(coded(reply.getReason()));
+                throw new CommandException(withErrorCode(reply.getReason()));
             }
             return OK;
         });
     }
 
     /// Adds the code ERR, unless the text already begins with an error code.
-    private static String coded(String reason) {
+    private static String withErrorCode(String reason) {
         return reason.matches("[A-Z]{3,} .*") ? reason : "ERR " + reason;
     }
 

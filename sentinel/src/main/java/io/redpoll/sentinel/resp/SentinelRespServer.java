@@ -175,7 +175,7 @@ public final class SentinelRespServer implements AutoCloseable {
             var changed = new ChangedUsers(users, config.file());
             users.onChange(() -> {
                 peerServer.checkRights();
-                changed.note();
+                changed.record();
             });
         }
         return commands;

@@ -149,7 +149,7 @@ public final class ScriptQueue implements AutoCloseable {
                     .redirectError(Redirect.INHERIT)
                     .start();
         } catch (IOException e) {
-            events.note("Cannot run a script: " + e.getMessage());
+            events.notice("Cannot run a script: " + e.getMessage());
             ended(job, EXIT_NOT_STARTED);
             return;
         }
@@ -158,7 +158,7 @@ public final class ScriptQueue implements AutoCloseable {
         }
         var timeout = timer.schedule(
                 () -> {
-                    events.tell("-script-timeout", job.arguments.getFirst() + " " + process.pid());
+                    events.publish("-script-timeout", job.arguments.getFirst() + " " + process.pid());
                     process.destroyForcibly();
                 },
                 timing.runTimeMax().toNanos(),
@@ -187,7 +187,7 @@ public final class ScriptQueue implements AutoCloseable {
             jobs.remove(job);
         }
         if (exit != 0) {
-            events.tell("-script-error", job.arguments.getFirst() + " " + signal + " " + (signal == 0 ? exit : 0));
+            events.publish("-script-error", job.arguments.getFirst() + " " + signal + " " + (signal == 0 ? exit : 0));
         }
     }
 

@@ -35,12 +35,12 @@ record AdoptedMap(ClusterMap kept) {
         var taken = new BitSet();
         for (var shard : kept.getShardsList()) {
             var slots = SlotSets.bits(shard.getSlotsList());
-            boolean isSound = !slots.intersects(taken)
+            boolean isValid = !slots.intersects(taken)
                     && shard.getName().matches("shard-[0-9]{1,9}")
                     && names.add(shard.getName())
                     && members.add(shard.getMaster())
                     && shard.getReplicasList().stream().allMatch(members::add);
-            if (!isSound) {
+            if (!isValid) {
                 throw new ChangeRefusedException("the map contradicts itself in " + shard.getName());
             }
             taken.or(slots);

@@ -29,7 +29,7 @@ public final class ControlState {
     public static final String EVERY_SHARD = "*";
 
     /// Of two names for the same nodes, the one that knows more; otherwise the first.
-    private static final BinaryOperator<Shard> BETTER_INFORMED =
+    private static final BinaryOperator<Shard> MORE_COMPLETE =
             BinaryOperator.maxBy(Comparator.comparingLong(Shard::epoch)
                     .thenComparingInt(Shard::strictReplicas)
                     .thenComparingInt(shard -> shard.nodes().size()));
@@ -51,7 +51,7 @@ public final class ControlState {
         shards.forEach(shard -> shardOfName.putIfAbsent(shard.name(), shard));
         shards.forEach(shard -> shard.nodes().forEach(node -> hosts.add(node.getHost())));
         for (var shard : shards.subList(0, snapshot.getMonitoredCount())) {
-            shard.nodes().forEach(node -> monitoredOfNode.merge(node.getId(), shard, BETTER_INFORMED));
+            shard.nodes().forEach(node -> monitoredOfNode.merge(node.getId(), shard, MORE_COMPLETE));
         }
         monitoredOfNode.remove("");
         snapshot.getMap().getSentinelsList().forEach(sentinel -> hosts.add(sentinel.getHost()));

@@ -91,9 +91,9 @@ final class EntryApplier {
             }
             case CHANGE_NOT_SET -> throw new ChangeRefusedException("an entry without a change");
         }
-        tidyVoters();
-        new SlotTransferChange(map).tidy();
-        new SlotChange(map).tidy();
+        cleanUpVoters();
+        new SlotTransferChange(map).cleanUp();
+        new SlotChange(map).cleanUp();
         if (!map.build().equals(before.getMap())) {
             // As long as there is no cluster, nodes need not know about changes of the sentinels.
             if (map.getNodesCount() > 0 || before.getMap().getNodesCount() > 0) {
@@ -104,29 +104,29 @@ final class EntryApplier {
         return state.build();
     }
 
-    private void tidyVoters() {
+    private void cleanUpVoters() {
         var former = Stream.concat(
                         before.getMonitoredList().stream().map(Monitored::getShard),
                         before.getMap().getShardsList().stream())
                 .collect(Collectors.toMap(ShardEntry::getName, shard -> shard, (first, _) -> first));
         for (var monitored : state.getMonitoredBuilderList()) {
-            tidyVoters(former, monitored.getShard()).ifPresent(monitored::setShard);
+            cleanUpVoters(former, monitored.getShard()).ifPresent(monitored::setShard);
         }
         for (int i = 0; i < map.getShardsCount(); i++) {
             int index = i;
-            tidyVoters(former, map.getShards(i)).ifPresent(shard -> map.setShards(index, shard));
+            cleanUpVoters(former, map.getShards(i)).ifPresent(shard -> map.setShards(index, shard));
         }
     }
 
     /// Returns empty for a shard that is new or unchanged. In a large cluster, copying all shards would be slow.
-    private static Optional<ShardEntry> tidyVoters(Map<String, ShardEntry> former, ShardEntry shard) {
-        var was = former.get(shard.getName());
-        if (was == null || was.equals(shard)) {
+    private static Optional<ShardEntry> cleanUpVoters(Map<String, ShardEntry> former, ShardEntry shard) {
+        var formerShard = former.get(shard.getName());
+        if (formerShard == null || formerShard.equals(shard)) {
             return Optional.empty();
         }
-        var tidied = shard.toBuilder();
-        new VoterChange(tidied).tidy(was);
-        return Optional.of(tidied.build());
+        var cleaned = shard.toBuilder();
+        new VoterChange(cleaned).cleanUp(formerShard);
+        return Optional.of(cleaned.build());
     }
 
     /// The monitored masters, then the cluster's shards.
@@ -188,12 +188,12 @@ final class EntryApplier {
                 throw new ChangeRefusedException("Slot " + slots.nextSetBit(0) + " specified multiple times");
             }
             taken.or(slots);
-            var made = newShard(shard.getMaster()).addAllSlots(SlotRanges.ranges(slots));
+            var created = newShard(shard.getMaster()).addAllSlots(SlotRanges.ranges(slots));
             for (var replica : shard.getReplicasList()) {
                 addNode(replica);
-                made.addReplicas(replica.getId());
+                created.addReplicas(replica.getId());
             }
-            map.addShards(made);
+            map.addShards(created);
         }
     }
 
@@ -346,7 +346,7 @@ final class EntryApplier {
             return;
         }
         if (isDown(node)) {
-            giveUpMaster(node);
+            replaceMasterInMap(node);
         }
         leaveShard(node, "Can't forget a master that has slots or replicas");
         map.removeNodes(indexOfNode(node));
@@ -406,7 +406,7 @@ final class EntryApplier {
 
     /// If the node is a master, replaces it in the map by one of its running replicas. The following election decides
     /// which node is the master, and no longer waits for the former master.
-    private void giveUpMaster(String node) {
+    private void replaceMasterInMap(String node) {
         for (var shard : map.getShardsBuilderList()) {
             var successor =
                     shard.getReplicasList().stream().filter(id -> !isDown(id)).findFirst();

@@ -109,7 +109,7 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
 
     /// Called after any change of the map. Ends moves that have lost their source, their target or their slot, and
     /// clears the "moved away" mark of slots that a shard owns again.
-    void tidy() {
+    void cleanUp() {
         if (map.getMovesCount() > 0) {
             endLostMoves();
         }

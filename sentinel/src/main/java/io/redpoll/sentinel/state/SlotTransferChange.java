@@ -23,7 +23,7 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
             case BEGIN -> begin(source, shards.withMaster(change.getTargetId()), SlotSets.bits(change.getSlotsList()));
             case COMMIT -> commit(source, change);
             case GIVE_UP ->
-                giveUp(transfer ->
+                cancel(transfer ->
                         transfer.getSource().equals(source.getId()) && transfer.getBegan() == change.getBegan());
             case UNRECOGNIZED -> throw new AssertionError("checked before");
         }
@@ -44,7 +44,7 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
                         + " is already moving key by key. To finish, use cluster-cli rebalance");
             }
         }
-        giveUp(transfer -> transfer.getSource().equals(source.getId()));
+        cancel(transfer -> transfer.getSource().equals(source.getId()));
         map.addTransfers(SlotTransfer.newBuilder()
                 .setSource(source.getId())
                 .setTarget(target.getId())
@@ -68,7 +68,7 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
         shards.add(transfer.getTarget(), slots);
     }
 
-    private void giveUp(Predicate<SlotTransfer> which) {
+    private void cancel(Predicate<SlotTransfer> which) {
         for (var transfer : map.getTransfersList().stream().filter(which).toList()) {
             map.removeTransfers(map.getTransfersList().indexOf(transfer));
             if (shards.exists(transfer.getTarget())) {
@@ -78,13 +78,13 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
     }
 
     /// Called after any change of the map: cancels transfers that have lost their source, their target or a slot.
-    void tidy() {
+    void cleanUp() {
         if (map.getTransfersCount() == 0) {
             return;
         }
         var byId = new HashMap<String, ShardEntry>();
         map.getShardsList().forEach(shard -> byId.putIfAbsent(shard.getId(), shard));
-        giveUp(transfer -> {
+        cancel(transfer -> {
             var source = byId.get(transfer.getSource());
             return source == null || !byId.containsKey(transfer.getTarget()) || !owns(source, transfer);
         });

@@ -164,11 +164,11 @@ public record StateLimits(long heapBytes) {
         if (nodeEntries(entry) > nodesMax()) {
             return heapTooSmall("more nodes");
         }
-        var brought = ControlSnapshot.newBuilder()
+        var added = ControlSnapshot.newBuilder()
                 .setMap(entry.getProposal().getAdopt().getMap())
                 .addAllMonitored(entry.getMerge().getMonitoredList())
                 .addAllSettings(entry.getMerge().getSettingsList());
-        return excess(ControlSnapshot.getDefaultInstance(), brought.build(), entry, SERIALIZED_BYTES_MAX);
+        return excess(ControlSnapshot.getDefaultInstance(), added.build(), entry, SERIALIZED_BYTES_MAX);
     }
 
     private static long nodeEntries(Object value) {

@@ -22,7 +22,7 @@ record StateMerge(ControlSnapshot own) {
     /// An entry of this size takes no further master, so that a leader with a small heap admits it.
     private static final int ENTRY_BYTES = 32 << 10;
 
-    private static final Comparator<Monitored> BY_KNOWLEDGE = Comparator.comparing(
+    private static final Comparator<Monitored> BY_COMPLETENESS = Comparator.comparing(
             Monitored::getShard,
             Comparator.<ShardEntry, Boolean>comparing(shard -> shard.getStrictReplicas() > 0)
                     .thenComparing(shard -> !shard.getMaster().isEmpty())
@@ -68,7 +68,7 @@ record StateMerge(ControlSnapshot own) {
                     && !isSame(known, master)
                     && !known.getShard().getMaster().isEmpty()) {
                 taken.add(name);
-            } else if (!taken.contains(name) && (known == null || BY_KNOWLEDGE.compare(master, known) > 0)) {
+            } else if (!taken.contains(name) && (known == null || BY_COMPLETENESS.compare(master, known) > 0)) {
                 masters.put(name, master);
             }
         }

@@ -142,7 +142,7 @@ record VoterChange(ShardEntry.Builder shard) {
     /// changed.
     ///
     /// @param before the shard before the change
-    void tidy(ShardEntry before) {
+    void cleanUp(ShardEntry before) {
         var former = nodes(before.toBuilder());
         var joining = new HashSet<>(shard.getJoiningList());
         shard.getReplicasList().stream()

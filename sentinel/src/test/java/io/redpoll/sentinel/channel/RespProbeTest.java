@@ -56,7 +56,7 @@ class RespProbeTest {
                         }
 
                         @Override
-                        public void broke(boolean refused) {}
+                        public void onDisconnect(boolean refused) {}
                     },
                     () -> RespClient.encoded("PING"),
                     () -> 100);
@@ -118,7 +118,7 @@ class RespProbeTest {
                                 }
 
                                 @Override
-                                public void broke(boolean refused) {
+                                public void onDisconnect(boolean refused) {
                                     outcome.complete("broken");
                                 }
                             },
@@ -173,7 +173,7 @@ class RespProbeTest {
                                 public void answered(String reply) {}
 
                                 @Override
-                                public void broke(boolean refused) {
+                                public void onDisconnect(boolean refused) {
                                     broken.complete(refused);
                                 }
                             },

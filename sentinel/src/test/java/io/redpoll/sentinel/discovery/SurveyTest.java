@@ -45,7 +45,7 @@ class SurveyTest {
         var survey = Survey.of(List.of(), candidates, ControlState.empty(), channels, _ -> {});
 
         assertEquals(
-                Set.copyOf(candidates.subList(0, RpcChannels.STRANGERS_MAX - 1)),
+                Set.copyOf(candidates.subList(0, RpcChannels.NON_MEMBER_CONNECTIONS_MAX - 1)),
                 survey.failures().keySet());
     }
 
@@ -68,7 +68,7 @@ class SurveyTest {
         int deadlineMs = 200;
         long beganNs = System.nanoTime();
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (int i = 0; i < turnCount * RpcChannels.STRANGERS_MAX; i++) {
+            for (int i = 0; i < turnCount * RpcChannels.NON_MEMBER_CONNECTIONS_MAX; i++) {
                 threads.execute(() -> assertThrows(
                         StatusRuntimeException.class,
                         () -> channels.askForGroup(

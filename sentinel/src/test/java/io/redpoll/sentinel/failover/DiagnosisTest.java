@@ -21,8 +21,8 @@ class DiagnosisTest {
 
     @Test
     void masterThatIsActiveInItsEpochIsHealthy() {
-        assertEquals(Diagnosis.WELL, diagnose(5, activeMaster(5), follows(5)));
-        assertEquals(Diagnosis.WELL, diagnose(5, activeMaster(5), Verdict.UNKNOWN));
+        assertEquals(Diagnosis.HEALTHY, diagnose(5, activeMaster(5), follows(5)));
+        assertEquals(Diagnosis.HEALTHY, diagnose(5, activeMaster(5), Verdict.UNKNOWN));
     }
 
     @Test
@@ -103,7 +103,7 @@ class DiagnosisTest {
     @Test
     void replicaThatIsMasterOfANewerEpochCausesAnElection() {
         assertEquals(Diagnosis.ELECT, diagnose(5, activeMaster(5), activeMaster(6)));
-        assertEquals(Diagnosis.WELL, diagnose(5, activeMaster(5), activeMaster(4)));
+        assertEquals(Diagnosis.HEALTHY, diagnose(5, activeMaster(5), activeMaster(4)));
     }
 
     /// In a cluster only sentinels begin epochs, so the replica is the newer master. A monitored node may have

@@ -134,7 +134,9 @@ class HealthTest {
         }
 
         void endConnections(String peer) {
-            probes.stream().filter(probe -> probe.peer.equals(peer)).forEach(probe -> probe.listener.broke(false));
+            probes.stream()
+                    .filter(probe -> probe.peer.equals(peer))
+                    .forEach(probe -> probe.listener.onDisconnect(false));
         }
     }
 
@@ -155,9 +157,9 @@ class HealthTest {
         public void ask() {
             network.questions++;
             if (network.refusing.contains(peer)) {
-                listener.broke(true);
+                listener.onDisconnect(true);
             } else if (network.breaking.contains(peer)) {
-                listener.broke(false);
+                listener.onDisconnect(false);
             } else if (network.unreachable.contains(peer)) {
                 unacknowledgedSinceNs = nowNs;
             } else if (network.silent.contains(peer)) {
@@ -171,7 +173,7 @@ class HealthTest {
         void endIfUnacknowledged() {
             if (nowNs - 1_000 * MS >= unacknowledgedSinceNs) {
                 unacknowledgedSinceNs = Long.MAX_VALUE;
-                listener.broke(false);
+                listener.onDisconnect(false);
             }
         }
 
@@ -224,17 +226,17 @@ class HealthTest {
     void nodeIsOnlySubjectivelyDownWhileAMajorityReachesIt() {
         network.unreachable.add("n1");
         pass(10_000);
-        assertEquals(Optional.empty(), health.downOnlyHere(), "one of two is no majority");
+        assertEquals(Optional.empty(), health.onlySubjectivelyDown(), "one of two is no majority");
 
         var three = state.snapshot().toBuilder();
         three.getMapBuilder().addSentinels(SentinelEntry.newBuilder().setId("third"));
         state = new ControlState(three.build());
         pass(1_000);
-        assertEquals(Optional.of("n1"), health.downOnlyHere().map(NodeEntry::getId));
+        assertEquals(Optional.of("n1"), health.onlySubjectivelyDown().map(NodeEntry::getId));
 
         network.downForOther.add("n1");
         pass(1_000);
-        assertEquals(Optional.empty(), health.downOnlyHere());
+        assertEquals(Optional.empty(), health.onlySubjectivelyDown());
     }
 
     @Test
@@ -452,7 +454,7 @@ class HealthTest {
 
     @Test
     void onlyTheShardThatNeedsAttentionIsWatchedClosely() {
-        health.hurry(Set.of("a"));
+        health.watchClosely(Set.of("a"));
         long before = network.questions;
         pass(10_000);
         long asked = network.questions - before;

@@ -21,7 +21,7 @@ class HeartbeatTest {
         @Override
         public void ask() {
             listener.answered("-ERR max number of clients reached");
-            listener.broke(false);
+            listener.onDisconnect(false);
         }
 
         @Override

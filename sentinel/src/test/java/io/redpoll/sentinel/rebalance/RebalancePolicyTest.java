@@ -139,7 +139,7 @@ class RebalancePolicyTest {
         slots.add(new BitSet());
         assertFalse(run(1));
         assertTrue(run(1));
-        assertEquals(RebalancePolicy.SLOTS_AT_ONCE, moved);
+        assertEquals(RebalancePolicy.BATCH_SLOTS, moved);
         run(100);
         assertEquals(HashSlot.COUNT / 4.0, slots.get(3).cardinality(), HashSlot.COUNT / 4.0 * 0.06);
     }

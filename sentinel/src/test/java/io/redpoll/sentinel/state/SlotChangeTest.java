@@ -102,9 +102,9 @@ class SlotChangeTest {
         refuse(again, found);
         accept(move(1, 2));
         refuse(again, found);
-        var foundAgain = own(2);
+        var startGroupOfOne = own(2);
         appoint(4, 2, 1);
-        refuse(again, foundAgain);
+        refuse(again, startGroupOfOne);
         assertTrue(SlotRanges.of(shard(0).getSlotsList()).get(SLOT));
     }
 
