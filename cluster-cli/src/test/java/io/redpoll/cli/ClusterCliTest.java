@@ -35,9 +35,9 @@ class ClusterCliTest {
 
     @Test
     void defaultNodeComesFromTheEnvironment() {
-        assertEquals(new HostAndPort("127.0.0.1", 7000), ClusterOptions.usualNode(null));
-        assertEquals(new HostAndPort("redis", 6379), ClusterOptions.usualNode("redis:6379"));
-        assertThrows(OperatorException.class, () -> ClusterOptions.usualNode("tcp://10.0.0.7"));
+        assertEquals(new HostAndPort("127.0.0.1", 7000), ClusterOptions.defaultNode(null));
+        assertEquals(new HostAndPort("redis", 6379), ClusterOptions.defaultNode("redis:6379"));
+        assertThrows(OperatorException.class, () -> ClusterOptions.defaultNode("tcp://10.0.0.7"));
     }
 
     @Test

@@ -32,9 +32,9 @@ public final class ActivityReader implements AutoCloseable {
         var answering = view.map().getNodesList().stream()
                 .filter(node -> view.status(node.getId()) != null)
                 .toList();
-        var gone = new HashSet<>(connections.keySet());
-        answering.forEach(node -> gone.remove(node.getId()));
-        gone.forEach(this::disconnect);
+        var removedNodes = new HashSet<>(connections.keySet());
+        answering.forEach(node -> removedNodes.remove(node.getId()));
+        removedNodes.forEach(this::disconnect);
         last.keySet()
                 .retainAll(
                         view.map().getNodesList().stream().map(NodeEntry::getId).toList());

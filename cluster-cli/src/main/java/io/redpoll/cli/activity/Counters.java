@@ -101,9 +101,10 @@ public record Counters(
                         && fields.getLast() instanceof List<?> buckets) {
                     long before = 0;
                     for (int j = 0; j + 1 < buckets.size(); j += 2) {
-                        if (buckets.get(j) instanceof Long bound && buckets.get(j + 1) instanceof Long upTo) {
-                            counts.merge(bound, upTo - before, Long::sum);
-                            before = upTo;
+                        if (buckets.get(j) instanceof Long bound
+                                && buckets.get(j + 1) instanceof Long cumulativeCount) {
+                            counts.merge(bound, cumulativeCount - before, Long::sum);
+                            before = cumulativeCount;
                         }
                     }
                 }

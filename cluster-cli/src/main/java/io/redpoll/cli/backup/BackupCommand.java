@@ -55,9 +55,9 @@ import picocli.CommandLine.Option;
             "  cluster-cli backup --to /backups --keep 7   # for cron"
         })
 public final class BackupCommand implements Callable<Integer> {
-    private static final Duration READY_WITHIN = Duration.ofSeconds(25);
-    private static final Duration PART_WITHIN = Duration.ofMinutes(5);
-    private static final Duration BETWEEN_ATTEMPTS = Duration.ofMillis(500);
+    private static final Duration READY_TIMEOUT = Duration.ofSeconds(25);
+    private static final Duration PART_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
 
     private final Terminal terminal;
 
@@ -108,9 +108,9 @@ public final class BackupCommand implements Callable<Integer> {
     }
 
     /// A shard that has begun its snapshot and has not sent it yet.
-    private record Begun(ShardEntry entry, String copies, ShardSnapshotCall stream, CutMade cut) {}
+    private record StartedShard(ShardEntry entry, String copies, ShardSnapshotCall stream, CutMade cut) {}
 
-    private record Cluster(ClusterMap map, List<Begun> shards, double heldMs) {}
+    private record Cluster(ClusterMap map, List<StartedShard> shards, double heldMs) {}
 
     @Override
     public Integer call() {
@@ -122,11 +122,11 @@ public final class BackupCommand implements Callable<Integer> {
             return 0;
         }
         var series = keep == null ? null : new BackupSeries(to, keep, Instant.now());
-        var place = series == null ? to : series.unfinished();
-        var directory = new BackupDirectory(place);
-        try (var cleanup = new Cleanup(directory::make, () -> remove(directory, place));
+        var destination = series == null ? to : series.unfinished();
+        var directory = new BackupDirectory(destination);
+        try (var cleanup = new Cleanup(directory::make, () -> remove(directory, destination));
                 var channels = new RpcChannels(options.credentials())) {
-            var cluster = cut(options.sentinels(seed.address(), channels), channels);
+            var cluster = startSnapshots(options.sentinels(seed.address(), channels), channels);
             progress("writes were paused for %.1f ms".formatted(cluster.heldMs));
             var manifest = copy(cluster, directory);
             progress("verifying");
@@ -160,14 +160,14 @@ public final class BackupCommand implements Callable<Integer> {
     }
 
     /// Removes the files of an incomplete backup, and the directory if this command has made it.
-    private void remove(BackupDirectory directory, Path place) {
+    private void remove(BackupDirectory directory, Path destination) {
         directory.remove();
         if (keep != null) {
-            place.toFile().delete();
+            destination.toFile().delete();
         }
     }
 
-    private Cluster cut(Sentinels sentinels, RpcChannels channels) {
+    private Cluster startSnapshots(Sentinels sentinels, RpcChannels channels) {
         for (int attempt = 1; ; attempt++) {
             try {
                 return attempt(sentinels, channels);
@@ -177,7 +177,7 @@ public final class BackupCommand implements Callable<Integer> {
                             .formatted(attempt, e.getMessage()));
                 }
                 progress("attempt %d: %s".formatted(attempt, e.getMessage()));
-                Pause.of(BETWEEN_ATTEMPTS);
+                Pause.of(RETRY_PAUSE);
             }
         }
     }
@@ -192,31 +192,32 @@ public final class BackupCommand implements Callable<Integer> {
                 .map(shard -> view.address(shard.getMaster()))
                 .toList();
         var streams = new ArrayList<ShardSnapshotCall>();
-        boolean isCut = false;
+        boolean areStarted = false;
         try (var hold = new WritePause(masters, options.credentials())) {
             for (var shard : map.getShardsList()) {
                 var node = view.node(shard.getMaster());
                 var address = channels.address(node);
                 streams.add(new ShardSnapshotCall(HostAndPort.of(node), channels.to(address)));
             }
-            long readyBy = System.nanoTime() + READY_WITHIN.toNanos();
+            long readyBy = System.nanoTime() + READY_TIMEOUT.toNanos();
             streams.forEach(stream -> stream.awaitReady(readyBy));
 
             long began = System.nanoTime();
-            var cuts = cut(hold, streams, began);
+            var snapshotStarts = startSnapshots(hold, streams, began);
             double heldMs = (System.nanoTime() - began) / 1e6;
             if (!sentinels.agreeOn(map.getVersion())) {
                 throw new OperatorException("the cluster's map changed meanwhile, or most sentinels do not answer");
             }
-            isCut = true;
-            var begun = new ArrayList<Begun>();
+            areStarted = true;
+            var started = new ArrayList<StartedShard>();
             for (int i = 0; i < streams.size(); i++) {
                 var shard = map.getShards(i);
-                begun.add(new Begun(shard, BackupManifest.copies(map, shard), streams.get(i), cuts.get(i)));
+                started.add(new StartedShard(
+                        shard, BackupManifest.copies(map, shard), streams.get(i), snapshotStarts.get(i)));
             }
-            return new Cluster(map, begun, heldMs);
+            return new Cluster(map, started, heldMs);
         } finally {
-            if (!isCut) {
+            if (!areStarted) {
                 streams.forEach(ShardSnapshotCall::close);
             }
         }
@@ -225,16 +226,18 @@ public final class BackupCommand implements Callable<Integer> {
     /// Makes all masters begin their snapshots while all of them pause writes. This tool's own clock is enough to
     /// check that all masters were still paused when the last snapshot began: no pause started before `began`, so
     /// none ended before `began` plus the length of the pause.
-    private List<CutMade> cut(WritePause hold, List<ShardSnapshotCall> streams, long began) {
+    private List<CutMade> startSnapshots(WritePause hold, List<ShardSnapshotCall> streams, long began) {
         long deadline = began + Duration.ofMillis(holdMs).toNanos();
         try {
             hold.begin(Duration.ofMillis(holdMs));
-            streams.forEach(ShardSnapshotCall::cut);
-            var cuts = streams.stream().map(stream -> stream.awaitCut(deadline)).toList();
+            streams.forEach(ShardSnapshotCall::startSnapshot);
+            var snapshotStarts = streams.stream()
+                    .map(stream -> stream.awaitSnapshotStart(deadline))
+                    .toList();
             if (System.nanoTime() - deadline >= 0) {
                 throw new OperatorException("not all nodes were ready within " + holdMs + " ms");
             }
-            return cuts;
+            return snapshotStarts;
         } finally {
             hold.end();
         }
@@ -270,14 +273,14 @@ public final class BackupCommand implements Callable<Integer> {
                 cluster.shards.stream().mapToLong(shard -> shard.cut.getKeys()).sum());
     }
 
-    private static BackupManifest.Shard copy(Begun shard, String name, BackupDirectory directory, AtomicLong bytes)
-            throws IOException {
+    private static BackupManifest.Shard copy(
+            StartedShard shard, String name, BackupDirectory directory, AtomicLong bytes) throws IOException {
         var digest = BackupDirectory.digest();
         long size = 0;
         try (var file = directory.begin(name)) {
             FilePart part;
             do {
-                part = shard.stream.awaitPart(System.nanoTime() + PART_WITHIN.toNanos());
+                part = shard.stream.awaitPart(System.nanoTime() + PART_TIMEOUT.toNanos());
                 for (var buffer : part.getBytes().asReadOnlyByteBufferList()) {
                     digest.update(buffer.duplicate());
                     write(buffer, file);

@@ -43,13 +43,13 @@ final class ShardSnapshotCall implements AutoCloseable {
         }
     }
 
-    /// Asks for the snapshot; [#awaitCut(long)] waits for it to begin.
-    void cut() {
+    /// Asks for the snapshot; [#awaitSnapshotStart(long)] waits for it to begin.
+    void startSnapshot() {
         replies.send(
                 BackupRequest.newBuilder().setCut(MakeCut.getDefaultInstance()).build());
     }
 
-    CutMade awaitCut(long deadlineNs) {
+    CutMade awaitSnapshotStart(long deadlineNs) {
         var reply = replies.next(deadlineNs);
         if (!reply.hasCut()) {
             throw unexpected();
@@ -78,29 +78,29 @@ final class ShardSnapshotCall implements AutoCloseable {
 
     /// The messages from the node, in order: replies, and finally the reason for the end of the call.
     private final class Replies implements ClientResponseObserver<BackupRequest, BackupReply> {
-        private final BlockingQueue<Object> arrived = new LinkedBlockingQueue<>();
-        private volatile @Nullable ClientCallStreamObserver<BackupRequest> up;
+        private final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
+        private volatile @Nullable ClientCallStreamObserver<BackupRequest> requests;
 
         @Override
         public void beforeStart(ClientCallStreamObserver<BackupRequest> stream) {
-            up = stream;
+            requests = stream;
             stream.disableAutoRequestWithInitial(WINDOW);
         }
 
         /// The stream of requests to the node. Available once the call has started.
-        private ClientCallStreamObserver<BackupRequest> up() {
-            return Objects.requireNonNull(up);
+        private ClientCallStreamObserver<BackupRequest> requests() {
+            return Objects.requireNonNull(requests);
         }
 
         void send(BackupRequest request) {
-            up().onNext(request);
+            requests().onNext(request);
         }
 
         BackupReply next(long deadlineNs) {
             try {
-                var next = arrived.poll(Math.max(0, deadlineNs - System.nanoTime()), TimeUnit.NANOSECONDS);
+                var next = received.poll(Math.max(0, deadlineNs - System.nanoTime()), TimeUnit.NANOSECONDS);
                 if (next instanceof BackupReply reply) {
-                    up().request(1);
+                    requests().request(1);
                     return reply;
                 }
                 throw new OperatorException(
@@ -114,17 +114,17 @@ final class ShardSnapshotCall implements AutoCloseable {
         }
 
         void cancel() {
-            up().cancel("no more is needed", null);
+            requests().cancel("no more is needed", null);
         }
 
         @Override
         public void onNext(BackupReply reply) {
-            arrived.add(reply);
+            received.add(reply);
         }
 
         @Override
         public void onError(Throwable broken) {
-            arrived.add(
+            received.add(
                     broken instanceof StatusRuntimeException status
                             ? RpcChannels.reason(status)
                             : String.valueOf(broken.getMessage()));
@@ -132,7 +132,7 @@ final class ShardSnapshotCall implements AutoCloseable {
 
         @Override
         public void onCompleted() {
-            arrived.add("the stream has ended");
+            received.add("the stream has ended");
         }
     }
 }

@@ -24,13 +24,14 @@ import picocli.CommandLine.Option;
 
 /// The options with which every command finds its cluster.
 public final class ClusterOptions {
-    /// The default node, as described in help texts: see [#usualNode(String)].
-    public static final String USUAL_NODE = "the environment's REDPOLL_NODE, or else 127.0.0.1:7000";
+    /// The default node, as described in help texts: see [#defaultNode(String)].
+    public static final String DEFAULT_NODE = "the environment's REDPOLL_NODE, or else 127.0.0.1:7000";
 
     /// The address of the first node that bin/up starts.
     private static final HostAndPort FIRST_NODE = new HostAndPort("127.0.0.1", 7000);
 
-    private static final String ASK_ANOTHER = "; name another node of the cluster, or its sentinels with --sentinels";
+    private static final String OTHER_NODE_HINT =
+            "; name another node of the cluster, or its sentinels with --sentinels";
 
     @Mixin
     private Credentials credentials = new Credentials();
@@ -74,7 +75,7 @@ public final class ClusterOptions {
     /// The node to ask if the command line names none.
     ///
     /// @param variable the environment variable `REDPOLL_NODE`, which the container image sets; null for none
-    public static HostAndPort usualNode(@Nullable String variable) {
+    public static HostAndPort defaultNode(@Nullable String variable) {
         if (variable == null || variable.isEmpty()) {
             return FIRST_NODE;
         }
@@ -86,9 +87,9 @@ public final class ClusterOptions {
 
     /// The node to ask first.
     ///
-    /// @param named the node from the command line; null for the default: [#USUAL_NODE]
-    public static HostAndPort nodeOrUsual(@Nullable HostAndPort named) {
-        return named == null ? usualNode(System.getenv("REDPOLL_NODE")) : named;
+    /// @param named the node from the command line; null for the default: [#DEFAULT_NODE]
+    public static HostAndPort nodeOrDefault(@Nullable HostAndPort named) {
+        return named == null ? defaultNode(System.getenv("REDPOLL_NODE")) : named;
     }
 
     /// The sentinels of the cluster.
@@ -98,7 +99,7 @@ public final class ClusterOptions {
         if (!sentinels.isEmpty()) {
             return new Sentinels(sentinels, credentials, channels);
         }
-        var known = knownBy(nodeOrUsual(seed), channels);
+        var known = knownBy(nodeOrDefault(seed), channels);
         if (known.addresses().isEmpty()) {
             throw new OperatorException(Sentinels.NO_CLUSTER);
         }
@@ -122,7 +123,7 @@ public final class ClusterOptions {
             var listed = Sentinels.inMap(status.getMap(), !configured.isEmpty());
             return Sentinels.of(listed.isEmpty() ? configured : listed, status.getMap(), credentials, channels);
         } catch (NoAnswerException e) {
-            throw new OperatorException(e.getMessage() + ASK_ANOTHER);
+            throw new OperatorException(e.getMessage() + OTHER_NODE_HINT);
         } catch (OperatorException e) {
             throw new OperatorException(e.getMessage() + " Check --user and --pass");
         }
@@ -142,7 +143,7 @@ public final class ClusterOptions {
             }
         }
         throw new OperatorException(process.display() + " " + RpcChannels.failure(failure)
-                + (PeerErrors.isDenied(failure) ? "" : ASK_ANOTHER));
+                + (PeerErrors.isDenied(failure) ? "" : OTHER_NODE_HINT));
     }
 
     /// The map that a node or its sentinels have; null if they know no cluster.

@@ -65,7 +65,7 @@ public final class ClusterReadyWaiter {
             try {
                 var view = ClusterView.of(map.get(), channels);
                 var absent = Absent.of(view);
-                if (view.map().getShardsCount() == 0 || !absent.isNothing()) {
+                if (view.map().getShardsCount() == 0 || !absent.isEmpty()) {
                     progress.accept(absent.progress(view));
                     missing = view.map().getShardsCount() == 0
                             ? "there is still no cluster"
@@ -107,7 +107,7 @@ public final class ClusterReadyWaiter {
             return absent;
         }
 
-        boolean isNothing() {
+        boolean isEmpty() {
             return masters.isEmpty() && replicas.isEmpty();
         }
 

@@ -50,19 +50,19 @@ public final class KeySender implements RdbFile.Visitor, AutoCloseable {
     @Override
     public void entry(RdbFile.Entry entry) {
         var before = words("RESTORE", entry.key(), Long.toString(entry.expiresAtMs()));
-        var behind = new ArrayList<>(List.of(words("REPLACE", "ABSTTL")));
+        var options = new ArrayList<>(List.of(words("REPLACE", "ABSTTL")));
         if (entry.idleSeconds() >= 0) {
-            behind.addAll(List.of(words("IDLETIME", entry.idleSeconds())));
+            options.addAll(List.of(words("IDLETIME", entry.idleSeconds())));
         } else if (entry.frequency() >= 0) {
-            behind.addAll(List.of(words("FREQ", entry.frequency())));
+            options.addAll(List.of(words("FREQ", entry.frequency())));
         }
         var master = masters.get(target.indexOf(entry.slot()));
         master.select(entry.database());
         long bytes = entry.payloadBytes();
         if (bytes >= LARGE_BYTES) {
-            master.send(List.of(before), bytes, entry::writePayload, behind);
+            master.send(List.of(before), bytes, entry::writePayload, options);
         } else {
-            master.send(Stream.of(Stream.of(before), Stream.of(payload(entry)), behind.stream())
+            master.send(Stream.of(Stream.of(before), Stream.of(payload(entry)), options.stream())
                     .flatMap(words -> words)
                     .toArray(byte[][]::new));
         }

@@ -83,23 +83,23 @@ public final class Credentials {
 
     /// Credentials for a server outside the cluster. The server has its own user and password, and uses either TLS with
     /// the same certificates or no TLS.
-    public Credentials of(@Nullable String itsUser, @Nullable String itsPassword, boolean isEncrypted) {
+    public Credentials of(@Nullable String serverUser, @Nullable String serverPassword, boolean isEncrypted) {
         var others = new Credentials();
-        others.user = itsUser;
-        others.password = itsPassword;
-        others.tls = tls.ifWanted(isEncrypted);
+        others.user = serverUser;
+        others.password = serverPassword;
+        others.tls = tls.withEnabled(isEncrypted);
         return others;
     }
 
     /// Credentials for another user of the same cluster. The cluster secret and the login for sentinel processes stay
     /// the same, so the caller must check what this user may do.
     ///
-    /// @param itsPassword the user's password; empty for none
-    public Credentials ofUser(String itsUser, String itsPassword) {
+    /// @param serverPassword the user's password; empty for none
+    public Credentials ofUser(String serverUser, String serverPassword) {
         var others = new Credentials();
-        others.user = itsUser;
+        others.user = serverUser;
         // Without AUTH, a connection has the rights of the user default.
-        others.password = itsPassword.isEmpty() && itsUser.equals("default") ? null : itsPassword;
+        others.password = serverPassword.isEmpty() && serverUser.equals("default") ? null : serverPassword;
         others.tls = tls;
         others.secret = clusterSecret();
         others.sentinelUser = sentinelUser;

@@ -39,9 +39,9 @@ final class TlsOptions {
     private @Nullable Supplier<@Nullable JdkSslContext> contexts;
 
     /// The same certificates for another server, which may or may not use TLS.
-    TlsOptions ifWanted(boolean isIt) {
+    TlsOptions withEnabled(boolean isEnabled) {
         var others = new TlsOptions();
-        others.isWanted = isIt;
+        others.isWanted = isEnabled;
         others.certificate = certificate;
         others.key = key;
         others.authority = authority;

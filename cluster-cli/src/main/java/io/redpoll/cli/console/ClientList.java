@@ -22,7 +22,7 @@ final class ClientList {
     private static final int COUNT_MAX = 50;
 
     /// The time between the two readings from which the rates are computed.
-    private static final Duration WATCHED = Duration.ofSeconds(1);
+    private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(1);
 
     private final Session session;
 
@@ -102,7 +102,7 @@ final class ClientList {
                 .map(HostAndPort::of)
                 .toList();
         var before = Parallel.ask(answering, this::read);
-        Pause.of(WATCHED);
+        Pause.of(SAMPLE_INTERVAL);
         return json(before, Parallel.ask(answering, this::read));
     }
 
@@ -127,19 +127,19 @@ final class ClientList {
             total += reading.connections.size();
             reading.connections.forEach((id, fields) -> {
                 var none = last.connections.isEmpty() ? fields : Map.<String, String>of(); // it did not answer
-                rows.computeIfAbsent(Who.of(fields), who -> new Row())
+                rows.computeIfAbsent(Who.of(fields), application -> new Row())
                         .add(reading.node, last.connections.getOrDefault(id, none), fields, seconds);
             });
         }
         var root = Json.object().put("total", total);
         var list = root.putArray("clients");
         for (var entry : largest(rows)) {
-            var who = entry.getKey();
+            var application = entry.getKey();
             var row = entry.getValue();
             list.addObject()
-                    .put("address", row.connections == 1 ? row.address : who.host)
-                    .put("name", who.name)
-                    .put("user", who.user)
+                    .put("address", row.connections == 1 ? row.address : application.host)
+                    .put("name", application.name)
+                    .put("user", application.user)
                     .put(
                             "node",
                             row.nodes.size() == 1 ? row.nodes.iterator().next().display() : row.nodes.size() + " nodes")

@@ -134,7 +134,7 @@ final class ClusterAccess {
 
     private void requireAccess(Credentials credentials) {
         var silent = new OperatorException("no node is known");
-        for (var node : nodes.isEmpty() ? List.of(ClusterOptions.nodeOrUsual(seed)) : nodes) {
+        for (var node : nodes.isEmpty() ? List.of(ClusterOptions.nodeOrDefault(seed)) : nodes) {
             try (var resp = new RespClient(node, credentials, TIMEOUT_MS)) {
                 for (var command : NEEDED) {
                     Replies.require(resp.call(command));

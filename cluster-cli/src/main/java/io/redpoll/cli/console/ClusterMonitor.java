@@ -32,7 +32,7 @@ final class ClusterMonitor implements AutoCloseable {
     private static final long SILENT_SECONDS = 2;
 
     /// A full check sends several requests to every process, so it runs only at this interval and after each change.
-    private static final Duration CHECK_EVERY = Duration.ofSeconds(5);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
     /// The history has one sample per second for the last 15 minutes, and one per 20 seconds for 24 hours.
     private static final int RECENT_COUNT = 900;
@@ -187,7 +187,7 @@ final class ClusterMonitor implements AutoCloseable {
     /// Waits until the cluster has changed since the last check, but no longer than the regular interval between
     /// checks.
     private synchronized String awaitChange() throws InterruptedException {
-        long endNs = System.nanoTime() + CHECK_EVERY.toNanos();
+        long endNs = System.nanoTime() + CHECK_INTERVAL.toNanos();
         while (view == null || (summary(view).equals(checkedState) && System.nanoTime() - endNs < 0)) {
             wait(INTERVAL.toMillis());
         }

@@ -29,7 +29,7 @@ import tools.jackson.databind.JsonNode;
 /// Runs `rebalance`, `add`, `remove` and `backup` of cluster-cli for a user: first as a dry run, which shows the plan.
 /// Only one operation runs at a time, and it continues if the browser is closed. Safe for any thread.
 final class Operations {
-    private static final Duration PROGRESS_EVERY = Duration.ofMillis(500);
+    private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(500);
     private static final long ANSWER_SECONDS = 10;
     private static final String MIGRATE = "CLUSTER MIGRATESLOTS SLOTSRANGE 0 0 NODE id";
 
@@ -160,7 +160,7 @@ final class Operations {
             session.use();
             var started = last;
             events.send(started == null ? Json.object() : json(started));
-            Thread.sleep(PROGRESS_EVERY);
+            Thread.sleep(PROGRESS_INTERVAL);
         }
     }
 

@@ -24,7 +24,7 @@ final class Sessions implements AutoCloseable {
 
     private static final long LOGIN_WAIT_SECONDS = 5;
     private static final int SECRET_BYTES = 32;
-    private static final Duration AFTER_WRONG_PASSWORD = Duration.ofSeconds(1);
+    private static final Duration WRONG_PASSWORD_DELAY = Duration.ofSeconds(1);
     private static final Duration CLEANING = Duration.ofSeconds(10);
 
     private final ClusterAccess cluster;
@@ -102,7 +102,7 @@ final class Sessions implements AutoCloseable {
             return id;
         } catch (OperatorException e) {
             if (!password.isEmpty()) {
-                Pause.of(AFTER_WRONG_PASSWORD);
+                Pause.of(WRONG_PASSWORD_DELAY);
             }
             throw e;
         } finally {

@@ -141,14 +141,14 @@ public final class AofCommand {
         var from = LogDirectory.at(path);
         var copy = new AofTruncatedCopy(
                 from, JournalConfig.defaults(to, from.appendDirectory(), from.appendFile()), Disk.system(), new Base());
-        var made = made(copy, at);
+        var result = writeCopy(copy, at);
         terminal.line("%s %s has everything before position %d: a base and %s commands%s"
                 .formatted(
                         terminal.styled(Style.GOOD, "[OK]"),
                         to,
-                        made.end(),
-                        Terminal.figure(made.commands()),
-                        made.isWhole() ? "; nothing was left out" : ""));
+                        result.end(),
+                        Terminal.figure(result.commands()),
+                        result.isWhole() ? "; nothing was left out" : ""));
         return 0;
     }
 
@@ -160,7 +160,7 @@ public final class AofCommand {
         }
     }
 
-    private static AofTruncatedCopy.Made made(AofTruncatedCopy copy, String at) {
+    private static AofTruncatedCopy.Made writeCopy(AofTruncatedCopy copy, String at) {
         Long second = second(at);
         try {
             return second == null ? copy.upTo(offset(at)) : copy.upToSecond(second);

@@ -40,33 +40,34 @@ final class CrossSlotCommand {
     /// @param positions indexes of the keys among the words
     void run(byte[][] command, KeyPositions positions) {
         masters.forEach(Pipeline::await);
-        int home = JedisClusterCRC16.getSlot(command[positions.at(0)]);
-        var there = masters.get(target.indexOf(home));
+        int destinationSlot = JedisClusterCRC16.getSlot(command[positions.at(0)]);
+        var destinationMaster = masters.get(target.indexOf(destinationSlot));
         Map<String, Copy> copies = new LinkedHashMap<>();
         var moved = command.clone();
         for (int i = 0; i < positions.count(); i++) {
             var key = command[positions.at(i)];
-            if (JedisClusterCRC16.getSlot(key) == home) {
+            if (JedisClusterCRC16.getSlot(key) == destinationSlot) {
                 continue;
             }
             var copy = copies.get(Arrays.toString(key));
             if (copy == null) {
-                copy = new Copy(("{" + tag(home) + "}:cluster-cli-import:" + copies.size()).getBytes(US_ASCII));
+                copy = new Copy(
+                        ("{" + tag(destinationSlot) + "}:cluster-cli-import:" + copies.size()).getBytes(US_ASCII));
                 copies.put(Arrays.toString(key), copy);
-                copy(master(key), key, there, copy.name);
+                copy(master(key), key, destinationMaster, copy.name);
             }
             copy.isWritten |= positions.access(i).changesData();
             moved[positions.at(i)] = copy.name;
         }
-        there.send(moved);
+        destinationMaster.send(moved);
         for (int i = 0; i < positions.count(); i++) {
             var key = command[positions.at(i)];
             var copy = copies.remove(Arrays.toString(key));
             if (copy != null) {
                 if (copy.isWritten) {
-                    copy(there, copy.name, master(key), key);
+                    copy(destinationMaster, copy.name, master(key), key);
                 }
-                there.send(words("UNLINK", copy.name));
+                destinationMaster.send(words("UNLINK", copy.name));
             }
         }
     }

@@ -94,7 +94,8 @@ public final class ImportCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "HOST:PORT",
-            description = "The target: a node, or any node of a cluster (default: " + ClusterOptions.USUAL_NODE + ").")
+            description =
+                    "The target: a node, or any node of a cluster (default: " + ClusterOptions.DEFAULT_NODE + ").")
     private @Nullable HostAndPort seed;
 
     @Option(names = "--json", description = "Write JSON instead of text.")
@@ -120,7 +121,7 @@ public final class ImportCommand implements Callable<Integer> {
         var sourceCredentials = credentials.of(from.user(), password, from.isEncrypted());
         var sources = Sources.of(from, sourceCredentials);
         var target = target();
-        requireFit(sources, target);
+        requireCompatible(sources, target);
         var directory = directory();
         try (var _ = new Cleanup(() -> make(directory), () -> remove(directory))) {
             copy(sources, sourceCredentials, target, directory);
@@ -130,7 +131,7 @@ public final class ImportCommand implements Callable<Integer> {
     }
 
     private TargetMasters target() {
-        var asked = ClusterOptions.nodeOrUsual(seed);
+        var asked = ClusterOptions.nodeOrDefault(seed);
         try (var node = new RespClient(asked, credentials)) {
             if ("1".equals(Sources.info(node, "cluster", "cluster_enabled"))) {
                 return TargetMasters.of(ClusterMasters.of(node));
@@ -142,7 +143,7 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    private void requireFit(Sources sources, TargetMasters target) {
+    private void requireCompatible(Sources sources, TargetMasters target) {
         long there = 0;
         for (var node : target.nodes()) {
             if (sources.masters().containsKey(node)) {
@@ -240,7 +241,7 @@ public final class ImportCommand implements Callable<Integer> {
     }
 
     private void announceCutover() {
-        say(leftOut.isEmpty() ? COMPLETE : "The last writes have arrived, but some data was not imported.");
+        printLine(leftOut.isEmpty() ? COMPLETE : "The last writes have arrived, but some data was not imported.");
     }
 
     private void requireUnchanged(Sources sources, Credentials sourceCredentials) {
@@ -321,27 +322,27 @@ public final class ImportCommand implements Callable<Integer> {
     }
 
     private void follow(List<SourceImport> imports) {
-        var isOver = new AtomicBoolean();
+        var isFinished = new AtomicBoolean();
         Runnable end = () -> {
-            if (!isOver.compareAndSet(false, true)) {
+            if (!isFinished.compareAndSet(false, true)) {
                 Runtime.getRuntime().exit(CommandLine.ExitCode.SOFTWARE);
             }
             try {
                 imports.forEach(SourceImport::end);
             } catch (OperatorException e) {
                 terminal.error(e.getMessage() + ". Try again");
-                isOver.set(false);
+                isFinished.set(false);
             }
         };
         Signals.handle("INT", end);
         Thread.ofPlatform().daemon().name("enter").start(() -> {
-            while (!isOver.get() && terminal.awaitEnter()) {
-                if (!isOver.get()) {
+            while (!isFinished.get() && terminal.awaitEnter()) {
+                if (!isFinished.get()) {
                     end.run();
                 }
             }
         });
-        say("The copy is complete and follows the source.");
+        printLine("The copy is complete and follows the source.");
         try (var tasks = new Tasks<Boolean>()) {
             for (var source : imports) {
                 tasks.begin(() -> {
@@ -349,21 +350,21 @@ public final class ImportCommand implements Callable<Integer> {
                     return true;
                 });
             }
-            tasks.await(() -> showLag(imports, isOver.get()));
+            tasks.await(() -> showLag(imports, isFinished.get()));
         }
     }
 
     /// Asks for the cutover only after the writes from the time of the copy are applied, so that it is short.
-    private void showLag(List<SourceImport> imports, boolean isOver) {
-        var lags = imports.stream().mapToLong(SourceImport::behind).summaryStatistics();
-        if (!hasCaughtUp && !isOver && lags.getMax() <= CAUGHT_UP_BYTES_MAX) {
+    private void showLag(List<SourceImport> imports, boolean isFinished) {
+        var lags = imports.stream().mapToLong(SourceImport::lagBytes).summaryStatistics();
+        if (!hasCaughtUp && !isFinished && lags.getMax() <= CAUGHT_UP_BYTES_MAX) {
             hasCaughtUp = true;
-            say("The target has caught up. Stop the writes of the source's clients, then press Enter.");
+            printLine("The target has caught up. Stop the writes of the source's clients, then press Enter.");
         }
         progress("%s bytes of commands behind the source".formatted(Terminal.figure(lags.getSum())));
     }
 
-    private void say(String line) {
+    private void printLine(String line) {
         if (!isJson) {
             terminal.line(line);
         }

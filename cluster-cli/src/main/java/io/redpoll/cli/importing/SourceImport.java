@@ -106,7 +106,7 @@ final class SourceImport implements AutoCloseable {
     }
 
     /// How many bytes of commands the target has not run yet.
-    long behind() {
+    long lagBytes() {
         var commands = stream;
         return Math.max(0, offset() - (commands == null ? link.begin() : commands.applied()));
     }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 ///     is not a cluster. If a master has keys of other slots, they are old or incomplete copies.
 record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
     /// A slot in CLUSTER NODES whose keys are moving to the node that replies.
-    private static final Pattern ARRIVING = Pattern.compile("\\[(\\d{1,5})-<-");
+    private static final Pattern IMPORTING_SLOT = Pattern.compile("\\[(\\d{1,5})-<-");
 
     /// Finds the masters by asking the server that `--from` names.
     static Sources of(SourceAddress source, Credentials credentials) {
@@ -31,7 +31,7 @@ record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
                 mode = info(asked, "server", "server_mode"); // Valkey
             }
             return switch (mode == null ? "" : mode) {
-                case "sentinel" -> only(watched(asked, source));
+                case "sentinel" -> only(monitoredMaster(asked, source));
                 case "cluster" -> cluster(asked, credentials);
                 default -> only(master(asked));
             };
@@ -42,7 +42,8 @@ record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
         var masters = ClusterMasters.of(asked);
         masters.forEach((master, slots) -> {
             try (var client = new RespClient(master, credentials)) {
-                ARRIVING.matcher(String.valueOf(client.call(List.of("CLUSTER", "NODES"))))
+                IMPORTING_SLOT
+                        .matcher(String.valueOf(client.call(List.of("CLUSTER", "NODES"))))
                         .results()
                         .forEach(move -> slots.set(Integer.parseInt(move.group(1))));
             }
@@ -75,7 +76,7 @@ record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
         return host == null || port == null ? asked.address() : AddressParser.parse(host + ":" + port);
     }
 
-    private static HostAndPort watched(RespClient sentinel, SourceAddress source) {
+    private static HostAndPort monitoredMaster(RespClient sentinel, SourceAddress source) {
         var names = new ArrayList<String>();
         if (sentinel.call(List.of("SENTINEL", "MASTERS")) instanceof List<?> masters) {
             for (var master : masters) {

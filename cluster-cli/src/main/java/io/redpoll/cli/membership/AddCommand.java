@@ -47,7 +47,7 @@ public final class AddCommand implements Callable<Integer> {
             names = "--to",
             paramLabel = "HOST:PORT",
             description = "A node of the cluster, if the new one knows no sentinels (default: "
-                    + ClusterOptions.USUAL_NODE + ").")
+                    + ClusterOptions.DEFAULT_NODE + ").")
     private @Nullable HostAndPort to;
 
     @Option(names = "--dry-run", description = "Check the node, show the plan and change nothing.")

@@ -54,7 +54,7 @@ public final class AdoptCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var node = ClusterOptions.nodeOrUsual(seed.address());
+            var node = ClusterOptions.nodeOrDefault(seed.address());
             var sentinels = options.sentinels(node, channels);
             if (sentinels.map().getNodesCount() > 0) {
                 throw new OperatorException("the sentinels have a cluster map: there is nothing to adopt");

@@ -45,7 +45,7 @@ public final class AttachCommand implements Callable<Integer> {
     @Option(
             names = "--to",
             paramLabel = "HOST:PORT",
-            description = "A node of the cluster (default: " + ClusterOptions.USUAL_NODE + ").")
+            description = "A node of the cluster (default: " + ClusterOptions.DEFAULT_NODE + ").")
     private @Nullable HostAndPort to;
 
     @Mixin

@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 /// there fails.
 final class ClientDrain {
     /// The clients count as gone if the node has not redirected any for this long.
-    private static final Duration QUIET = Duration.ofSeconds(2);
+    private static final Duration QUIET_PERIOD = Duration.ofSeconds(2);
 
-    /// Some clients never update their slot map, so the wait ends after this many periods of [#QUIET].
+    /// Some clients never update their slot map, so the wait ends after this many periods of [#QUIET_PERIOD].
     private static final int PERIODS_MAX = 15;
 
     private ClientDrain() {}
@@ -34,7 +34,7 @@ final class ClientDrain {
         }
         progress.accept("Waiting until clients no longer use " + address.display());
         for (int period = 0; period < PERIODS_MAX; period++) {
-            Pause.of(QUIET);
+            Pause.of(QUIET_PERIOD);
             var now = redirects(address, credentials);
             if (now.isEmpty() || now.equals(before)) {
                 return;

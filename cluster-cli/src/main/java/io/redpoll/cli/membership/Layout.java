@@ -27,12 +27,12 @@ record Layout(List<Part> shards) {
             throw new OperatorException("%d nodes are too few for a master with %d replicas: give at least %d"
                     .formatted(nodes.size(), replicasEach, replicasEach + 1));
         }
-        var inTurn = hostByHost(nodes);
-        var spare = new ArrayList<>(inTurn.subList(masters, inTurn.size()));
+        var interleaved = interleavedByHost(nodes);
+        var spare = new ArrayList<>(interleaved.subList(masters, interleaved.size()));
         var slots = SlotRanges.split(masters);
         var shards = new ArrayList<Part>();
         for (int shard = 0; shard < masters; shard++) {
-            shards.add(new Part(inTurn.get(shard), new ArrayList<>(), slots.get(shard)));
+            shards.add(new Part(interleaved.get(shard), new ArrayList<>(), slots.get(shard)));
         }
         while (!spare.isEmpty()) {
             for (var shard : shards) {
@@ -41,30 +41,30 @@ record Layout(List<Part> shards) {
                 }
             }
         }
-        exchangeWhereItSpreads(shards);
+        swapReplicasToSpreadHosts(shards);
         return new Layout(List.copyOf(shards));
     }
 
     /// How many replicas are on the same host as their master or as another replica of the same master, so that both
     /// would fail together.
-    int crowded() {
-        return shards.stream().mapToInt(Layout::crowding).sum();
+    int colocatedReplicas() {
+        return shards.stream().mapToInt(Layout::colocatedReplicasOf).sum();
     }
 
-    private static List<HostAndPort> hostByHost(List<HostAndPort> nodes) {
+    private static List<HostAndPort> interleavedByHost(List<HostAndPort> nodes) {
         Map<String, List<HostAndPort>> hosts = new LinkedHashMap<>();
         for (var node : nodes) {
             hosts.computeIfAbsent(node.host(), host -> new ArrayList<>()).add(node);
         }
-        var inTurn = new ArrayList<HostAndPort>();
-        for (int turn = 0; inTurn.size() < nodes.size(); turn++) {
+        var interleaved = new ArrayList<HostAndPort>();
+        for (int turn = 0; interleaved.size() < nodes.size(); turn++) {
             for (var host : hosts.values()) {
                 if (turn < host.size()) {
-                    inTurn.add(host.get(turn));
+                    interleaved.add(host.get(turn));
                 }
             }
         }
-        return inTurn;
+        return interleaved;
     }
 
     private static int best(List<HostAndPort> spare, Part shard) {
@@ -77,9 +77,9 @@ record Layout(List<Part> shards) {
     }
 
     /// Swaps replicas so that shards are spread over more hosts. The initial distribution may put all nodes of the
-    /// last shard on one host. The loop ends because each swap lowers [#crowded()]. As long as a better layout
-    /// exists, there is a swap that improves the current one.
-    private static void exchangeWhereItSpreads(List<Part> shards) {
+    /// last shard on one host. The loop ends because each swap lowers [#colocatedReplicas()]. As long as a better
+    /// layout exists, there is a swap that improves the current one.
+    private static void swapReplicasToSpreadHosts(List<Part> shards) {
         boolean changed = true;
         while (changed) {
             changed = false;
@@ -94,9 +94,9 @@ record Layout(List<Part> shards) {
     private static boolean exchange(Part left, Part right) {
         for (int i = 0; i < left.replicas.size(); i++) {
             for (int j = 0; j < right.replicas.size(); j++) {
-                int before = crowding(left) + crowding(right);
+                int before = colocatedReplicasOf(left) + colocatedReplicasOf(right);
                 swap(left, i, right, j);
-                if (crowding(left) + crowding(right) < before) {
+                if (colocatedReplicasOf(left) + colocatedReplicasOf(right) < before) {
                     return true;
                 }
                 swap(left, i, right, j);
@@ -109,7 +109,7 @@ record Layout(List<Part> shards) {
         right.replicas.set(j, left.replicas.set(i, right.replicas.get(j)));
     }
 
-    private static int crowding(Part shard) {
+    private static int colocatedReplicasOf(Part shard) {
         var hosts = hosts(shard);
         return hosts.size() - (int) hosts.stream().distinct().count();
     }

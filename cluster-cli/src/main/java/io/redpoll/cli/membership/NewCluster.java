@@ -116,7 +116,7 @@ public final class NewCluster {
                     joined(part.replicas()));
         }
         table.print(terminal);
-        if (layout.crowded() > 0) {
+        if (layout.colocatedReplicas() > 0) {
             terminal.line(terminal.styled(Style.DOUBTFUL, "[WARN]")
                     + " some replicas are on the host of their master: a failure of the host takes both");
         }

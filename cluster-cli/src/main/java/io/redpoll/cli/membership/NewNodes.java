@@ -78,7 +78,7 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
     ///
     /// @throws OperatorException if only some of the nodes are configured with sentinels
     boolean knowSentinels(List<HostAndPort> addresses) {
-        var without = addresses.stream().filter(this::knowsNone).toList();
+        var without = addresses.stream().filter(this::knowsNoSentinels).toList();
         if (!without.isEmpty() && without.size() < addresses.size()) {
             throw new OperatorException(without.getFirst().display()
                     + " knows no sentinels, others do: start it with --cluster-sentinels HOST:PORT …");
@@ -86,7 +86,7 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
         return without.isEmpty();
     }
 
-    private boolean knowsNone(HostAndPort address) {
+    private boolean knowsNoSentinels(HostAndPort address) {
         try (var resp =
                 new RespClient(address, credentials, (int) Math.min(Integer.MAX_VALUE, timeoutSeconds * 1000L))) {
             return Sentinels.knownBy(resp).isEmpty();

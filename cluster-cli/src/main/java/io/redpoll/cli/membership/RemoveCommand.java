@@ -62,7 +62,7 @@ public final class RemoveCommand implements Callable<Integer> {
                 if (others.isEmpty()) {
                     throw new OperatorException("it is the last node of the cluster");
                 }
-                if (!options.carryOut(terminal, view, SlotPlan.empty(shard, others))) {
+                if (!options.confirmAndRun(terminal, view, SlotPlan.empty(shard, others))) {
                     return 1;
                 }
             }

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Completes key-by-key slot migrations that another tool, such as redis-cli, has left unfinished.
 final class KeyByKeyMover {
-    private static final int SLOTS_AT_ONCE = 8;
-    private static final int KEYS_AT_ONCE = 100;
+    private static final int BATCH_SLOTS = 8;
+    private static final int BATCH_KEYS = 100;
     private static final int TIMEOUT_MS = 60_000;
 
     /// The number of attempts. Retries are needed because a key may be written while the last keys are being moved.
@@ -39,7 +39,7 @@ final class KeyByKeyMover {
     void run(SlotPlan plan) {
         var left = new ConcurrentLinkedQueue<>(plan.steps());
         try (var tasks = new Tasks<Boolean>()) {
-            for (int i = 0; i < Math.min(SLOTS_AT_ONCE, plan.steps().size()); i++) {
+            for (int i = 0; i < Math.min(BATCH_SLOTS, plan.steps().size()); i++) {
                 tasks.begin(() -> work(left));
             }
             tasks.await(() -> {});
@@ -94,7 +94,7 @@ final class KeyByKeyMover {
 
     private static List<byte[]> keys(RespClient source, String slot) {
         var keys = new ArrayList<byte[]>();
-        if (call(source, "CLUSTER", "GETKEYSINSLOT", slot, Integer.toString(KEYS_AT_ONCE)) instanceof List<?> found) {
+        if (call(source, "CLUSTER", "GETKEYSINSLOT", slot, Integer.toString(BATCH_KEYS)) instanceof List<?> found) {
             found.forEach(key -> keys.add((byte[]) key));
         }
         return keys;

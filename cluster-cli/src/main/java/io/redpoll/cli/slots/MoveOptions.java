@@ -119,15 +119,15 @@ public final class MoveOptions {
     /// that are left.
     ///
     /// @return whether the cluster has the planned state
-    public boolean carryOut(Terminal terminal, ClusterView view, SlotPlan plan) {
-        return carryOut(terminal, view, plan, "Run the same command again to continue");
+    public boolean confirmAndRun(Terminal terminal, ClusterView view, SlotPlan plan) {
+        return confirmAndRun(terminal, view, plan, "Run the same command again to continue");
     }
 
     /// Shows a plan, and carries it out after confirmation.
     ///
     /// @param advice what the operator can do if some slots could not be moved
     /// @return whether everything is as planned
-    boolean carryOut(Terminal terminal, ClusterView view, SlotPlan plan, String advice) {
+    boolean confirmAndRun(Terminal terminal, ClusterView view, SlotPlan plan, String advice) {
         if (!options.isJson()) {
             show(terminal, plan);
         }

@@ -80,7 +80,7 @@ public final class RebalanceCommand implements Callable<Integer> {
             var plan = by == Measure.SLOTS
                     ? SlotPlan.rebalance(shards)
                     : SlotPlan.rebalance(shards, weights(loads(view, channels)));
-            return options.carryOut(terminal, view, plan) ? 0 : 1;
+            return options.confirmAndRun(terminal, view, plan) ? 0 : 1;
         }
     }
 

@@ -70,7 +70,7 @@ public final class ReshardCommand implements Callable<Integer> {
             var advice = "%s should have %d slots in the end. cluster-cli info shows how many it has now: "
                             .formatted(target.getName(), SlotPlan.size(target) + slots)
                     + "run the command again with the difference as --slots";
-            return options.carryOut(terminal, view, SlotPlan.reshard(sources, target, slots), advice) ? 0 : 1;
+            return options.confirmAndRun(terminal, view, SlotPlan.reshard(sources, target, slots), advice) ? 0 : 1;
         }
     }
 }

@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class SlotMover {
     static final int NO_LIMIT = 0;
 
-    private static final long LOOK_MS = 100;
+    private static final long POLL_MS = 100;
 
     private final ClusterView view;
     private final Credentials credentials;
@@ -109,7 +109,7 @@ final class SlotMover {
                 if (left == 0) {
                     return true;
                 }
-                TimeUnit.MILLISECONDS.sleep(LOOK_MS);
+                TimeUnit.MILLISECONDS.sleep(POLL_MS);
             }
         }
     }

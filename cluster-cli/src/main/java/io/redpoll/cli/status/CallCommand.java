@@ -57,7 +57,7 @@ public final class CallCommand implements Callable<Integer> {
             arity = "1..*",
             paramLabel = "[HOST:PORT] COMMAND",
             description = "The command with its arguments, after any node or sentinel (default: "
-                    + ClusterOptions.USUAL_NODE + ").")
+                    + ClusterOptions.DEFAULT_NODE + ").")
     private List<String> words = List.of();
 
     @Mixin
@@ -78,10 +78,10 @@ public final class CallCommand implements Callable<Integer> {
         try (var channels = new RpcChannels(options.credentials())) {
             var view = new ClusterView(options.map(seed, channels), Map.of(), Map.of());
             var replies = Json.object();
-            boolean isAllWell = true;
+            boolean allSucceeded = true;
             for (var node : called(view)) {
                 Object reply = reply(node, command);
-                isAllWell &= !(reply instanceof String text && text.startsWith("(error)"));
+                allSucceeded &= !(reply instanceof String text && text.startsWith("(error)"));
                 if (options.isJson()) {
                     replies.putPOJO(node.display(), reply);
                 } else {
@@ -91,7 +91,7 @@ public final class CallCommand implements Callable<Integer> {
             if (options.isJson()) {
                 Json.print(terminal, replies);
             }
-            return isAllWell ? 0 : 1;
+            return allSucceeded ? 0 : 1;
         }
     }
 

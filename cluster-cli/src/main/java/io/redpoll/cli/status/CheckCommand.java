@@ -51,10 +51,10 @@ public final class CheckCommand implements Callable<Integer> {
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
             var findings = findings(channels);
-            boolean isWell = isWell(findings);
+            boolean isHealthy = isHealthy(findings);
             var advice = advice(channels);
             if (options.isJson()) {
-                var root = Json.object().put("ok", isWell);
+                var root = Json.object().put("ok", isHealthy);
                 var problems = root.putArray("problems");
                 findings.stream().filter(Finding::isProblem).forEach(finding -> problems.add(finding.text()));
                 root.set("findings", Checkup.json(findings));
@@ -67,7 +67,7 @@ public final class CheckCommand implements Callable<Integer> {
                             .formatted(terminal.styled(Style.DOUBTFUL, "[INFO]"), advice));
                 }
             }
-            return isWell ? 0 : 1;
+            return isHealthy ? 0 : 1;
         }
     }
 
@@ -89,7 +89,7 @@ public final class CheckCommand implements Callable<Integer> {
             boolean isLast = System.nanoTime() - deadlineNs >= 0;
             try {
                 var findings = Checkup.of(options.sentinels(seed.address(), channels), options.credentials(), channels);
-                if (isLast || isWell(findings)) {
+                if (isLast || isHealthy(findings)) {
                     return findings;
                 }
             } catch (OperatorException e) {
@@ -101,7 +101,7 @@ public final class CheckCommand implements Callable<Integer> {
         }
     }
 
-    private static boolean isWell(List<Finding> findings) {
+    private static boolean isHealthy(List<Finding> findings) {
         return findings.stream().noneMatch(Finding::isProblem);
     }
 

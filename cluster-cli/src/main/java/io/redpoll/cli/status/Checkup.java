@@ -199,7 +199,7 @@ public final class Checkup {
                         "If this lasts, it does not reach the other sentinels.");
             }
         });
-        wellSince(
+        reportOkIfNoFindingsSince(
                 before,
                 "the sentinels agree on cluster map version " + view.map().getVersion());
     }
@@ -224,7 +224,8 @@ public final class Checkup {
                         "If this lasts, repair the network between it and the sentinels.");
             }
         }
-        wellSince(before, "all %d nodes answer".formatted(view.map().getNodesCount()));
+        reportOkIfNoFindingsSince(
+                before, "all %d nodes answer".formatted(view.map().getNodesCount()));
     }
 
     public static ArrayNode json(List<Finding> findings) {
@@ -269,7 +270,7 @@ public final class Checkup {
                         "In strict mode, a new replica votes once it has all data. If this lasts, read its log.");
             }
         }
-        wellSince(before, "every shard has exactly one master");
+        reportOkIfNoFindingsSince(before, "every shard has exactly one master");
     }
 
     private void withoutMaster(ShardEntry shard) {
@@ -299,13 +300,13 @@ public final class Checkup {
         evidence.refusals()
                 .values()
                 .forEach(reason -> problem("a check was refused by " + reason, "Check --user and --pass."));
-        wellSince(before, "all running nodes answer clients");
+        reportOkIfNoFindingsSince(before, "all running nodes answer clients");
     }
 
     private void limits() {
         int before = findings.size();
         evidence.info().forEach((id, info) -> findings.addAll(NodeAlerts.of(view.address(id), info)));
-        wellSince(before, "no node is short of memory, connections or disk space");
+        reportOkIfNoFindingsSince(before, "no node is short of memory, connections or disk space");
     }
 
     private void replicas() {
@@ -323,7 +324,7 @@ public final class Checkup {
                 }
             }
         }
-        wellSince(before, "every replica that answers is linked to its master");
+        reportOkIfNoFindingsSince(before, "every replica that answers is linked to its master");
     }
 
     private void coverage() {
@@ -349,7 +350,7 @@ public final class Checkup {
                                             .collect(Collectors.joining(" ")))
                             + " them (CLUSTER COUNTKEYSINSLOT), choose that one.");
         }
-        wellSince(before, "all %d slots belong to a shard".formatted(HashSlot.COUNT));
+        reportOkIfNoFindingsSince(before, "all %d slots belong to a shard".formatted(HashSlot.COUNT));
     }
 
     private void routes() {
@@ -366,7 +367,7 @@ public final class Checkup {
                         "If this lasts, it does not reach the sentinels.");
             }
         });
-        wellSince(before, "all nodes route as in the map");
+        reportOkIfNoFindingsSince(before, "all nodes route as in the map");
     }
 
     private static BitSet misrouted(ShardEntry shard, List<String> route) {
@@ -404,7 +405,7 @@ public final class Checkup {
         findings.add(new Finding(Kind.PROBLEM, text, remedy));
     }
 
-    private void wellSince(int before, String text) {
+    private void reportOkIfNoFindingsSince(int before, String text) {
         if (findings.size() == before) {
             findings.add(new Finding(Kind.WELL, text, ""));
         }

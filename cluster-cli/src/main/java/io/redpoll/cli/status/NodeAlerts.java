@@ -103,14 +103,14 @@ final class NodeAlerts {
     }
 
     /// @param status the INFO field with the result of the last attempt to write a file
-    /// @param again the command that retries the write
-    private void disk(String status, String again) {
+    /// @param retryCommand the command that retries the write
+    private void disk(String status, String retryCommand) {
         if ("err".equals(info.get(status))) {
             add(
                     Kind.PROBLEM,
                     "cannot write its data to the disk",
-                    "Its log says which file failed and why: mostly, the disk is full. When there is room, " + again
-                            + " clears this problem.");
+                    "Its log says which file failed and why: mostly, the disk is full. When there is room, "
+                            + retryCommand + " clears this problem.");
         }
     }
 
@@ -125,9 +125,9 @@ final class NodeAlerts {
         }
     }
 
-    /// @param which `server` or `ca`, as in the names of the INFO fields
-    private void certificate(String which, String name) {
-        var text = info.getOrDefault("tls_" + which + "_cert_expires_in_seconds", "0"); // 0 without TLS
+    /// @param kind `server` or `ca`, as in the names of the INFO fields
+    private void certificate(String kind, String name) {
+        var text = info.getOrDefault("tls_" + kind + "_cert_expires_in_seconds", "0"); // 0 without TLS
         long seconds = text.matches("-?\\d{1,18}") ? Long.parseLong(text) : 0;
         if (seconds != 0 && seconds < CERTIFICATE_SECONDS_MIN) {
             add(

@@ -97,7 +97,7 @@ public final class NodesCommand implements Callable<Integer> {
             return isMaster() ? "master" : "replica";
         }
 
-        boolean isWell() {
+        boolean isHealthy() {
             return state().equals("leads") || state().equals("follows");
         }
 
@@ -108,7 +108,7 @@ public final class NodesCommand implements Callable<Integer> {
         }
 
         Style style() {
-            return !isWell() ? Style.BAD : isLate() ? Style.DOUBTFUL : Style.GOOD;
+            return !isHealthy() ? Style.BAD : isLate() ? Style.DOUBTFUL : Style.GOOD;
         }
 
         String state() {
@@ -151,7 +151,7 @@ public final class NodesCommand implements Callable<Integer> {
                     .put("address", HostAndPort.of(node).display())
                     .put("shard", line.shard())
                     .put("role", line.role())
-                    .put("ok", line.isWell())
+                    .put("ok", line.isHealthy())
                     .put("state", line.state());
             var status = view.status(node.getId());
             if (status != null) {

@@ -13,7 +13,7 @@ import java.util.function.Function;
 /// Sends the same request to many processes in parallel, so that processes that do not answer cost only one timeout in
 /// total.
 public final class Parallel {
-    private static final int AT_ONCE = 64;
+    private static final int CONCURRENCY_MAX = 64;
 
     private Parallel() {}
 
@@ -21,7 +21,7 @@ public final class Parallel {
     ///
     /// @throws OperatorException with the reason of the first failure
     public static <T, R> List<R> ask(Collection<T> asked, Function<T, R> question) {
-        var free = new Semaphore(AT_ONCE);
+        var free = new Semaphore(CONCURRENCY_MAX);
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var pending = new ArrayList<Future<R>>();
             for (var each : asked) {

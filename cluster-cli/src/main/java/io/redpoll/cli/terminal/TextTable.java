@@ -40,7 +40,7 @@ public final class TextTable {
         for (int column = 0; column < widths.length; column++) {
             widths[column] = heading.get(column).length();
             for (var row : rows) {
-                widths[column] = Math.max(widths[column], seen(row.get(column)));
+                widths[column] = Math.max(widths[column], visibleWidth(row.get(column)));
             }
         }
         terminal.line(terminal.styled(Style.BOLD, line(heading, widths)));
@@ -52,7 +52,7 @@ public final class TextTable {
     private String line(List<String> cells, int[] widths) {
         var line = new StringBuilder();
         for (int column = 0; column < cells.size(); column++) {
-            String padding = " ".repeat(widths[column] - seen(cells.get(column)));
+            String padding = " ".repeat(widths[column] - visibleWidth(cells.get(column)));
             boolean isRight = rightAligned.contains(column);
             line.append(isRight ? padding : "").append(cells.get(column)).append(isRight ? "" : padding);
             line.append(column < cells.size() - 1 ? "  " : "");
@@ -60,7 +60,7 @@ public final class TextTable {
         return line.toString().stripTrailing();
     }
 
-    private static int seen(String cell) {
+    private static int visibleWidth(String cell) {
         return cell.replaceAll("\u001b\\[[0-9;]*m", "").length();
     }
 }
