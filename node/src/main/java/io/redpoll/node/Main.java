@@ -63,11 +63,11 @@ public final class Main {
             var input = ConfigLines.readsInput(words) ? System.in.readAllBytes() : new byte[0];
             var config = NodeDirectives.read(words, new String(input, StandardCharsets.UTF_8), System.getenv());
             var systemd = ServiceManager.of(ProcessConfig.of(config).supervised());
-            if (!ProcessConfig.of(config).isDaemon() || systemd.isThere()) {
+            if (!ProcessConfig.of(config).isDaemon() || systemd.isPresent()) {
                 run(config, systemd);
             } else if (Daemon.isServer()) {
                 run(config, systemd);
-                Daemon.serves();
+                Daemon.reportReady();
             } else {
                 System.exit(Daemon.start(input));
             }

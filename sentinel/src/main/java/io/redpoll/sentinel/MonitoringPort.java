@@ -30,7 +30,7 @@ final class MonitoringPort implements AutoCloseable {
         http.addCheck(
                 "/health/live",
                 "alive",
-                () -> loops.isTurning() ? List.of() : List.of("an event loop has been blocked for 30 s"));
+                () -> loops.isResponsive() ? List.of() : List.of("an event loop has been blocked for 30 s"));
         http.addCheck("/health/ready", "ready", this::notReady);
         metrics.add(this::ownState);
         http.add("/metrics", new HttpPort.Login(config.user(), config.password()), metrics);

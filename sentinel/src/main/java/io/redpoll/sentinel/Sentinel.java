@@ -238,7 +238,7 @@ public final class Sentinel implements AutoCloseable {
         try {
             var config = file.read(ConfigSources.read(List.of(arguments), "", System.getenv()));
             var systemd = ServiceManager.of(config.process().supervised());
-            if (config.process().isDaemon() && !systemd.isThere() && !Daemon.isServer()) {
+            if (config.process().isDaemon() && !systemd.isPresent() && !Daemon.isServer()) {
                 System.exit(Daemon.start(new byte[0]));
             }
             var data = DataDirectory.claim(config);
@@ -271,10 +271,10 @@ public final class Sentinel implements AutoCloseable {
                     + " has no effect: systemd has not started this process");
         }
         var loops = new LoopWatch(MonotonicClock.SYSTEM);
-        systemd.report(() -> "", loops::isTurning);
+        systemd.report(() -> "", loops::isResponsive);
         systemd.ready("Starting");
         if (Daemon.isServer()) {
-            Daemon.serves();
+            Daemon.reportReady();
         }
         var sentinel = new SentinelProcess(config, log, loops);
         sentinel.start();

@@ -125,13 +125,13 @@ public final class Doubles {
         long digits = 0;
         int significant = 0;
         int places = -1;
-        boolean any = false;
+        boolean hasDigits = false;
         for (; at < length; at++) {
             int digit = Memory.getByte(address + at) - '0';
             if (digit == '.' - '0' && places < 0) {
                 places = 0;
             } else if (digit >= 0 && digit <= 9) {
-                any = true;
+                hasDigits = true;
                 digits = digits * 10 + digit;
                 significant += significant > 0 || digit > 0 ? 1 : 0;
                 places += places >= 0 ? 1 : 0;
@@ -142,7 +142,7 @@ public final class Doubles {
                 return Double.NaN;
             }
         }
-        if (!any || places > PLACES_MAX) {
+        if (!hasDigits || places > PLACES_MAX) {
             return Double.NaN;
         }
         double value = places <= 0 ? digits : quotient(digits, places);
@@ -237,19 +237,19 @@ public final class Doubles {
         long high = Math.multiplyHigh(mantissa, POWERS[places]);
         long low = mantissa * POWERS[places];
         long whole;
-        int againstHalf;
+        int comparedToHalf;
         if (shift < 64) {
             whole = (high << (64 - shift)) | (low >>> shift);
-            againstHalf = Long.compareUnsigned(low << (64 - shift), Long.MIN_VALUE);
+            comparedToHalf = Long.compareUnsigned(low << (64 - shift), Long.MIN_VALUE);
         } else if (shift == 64) {
             whole = high;
-            againstHalf = Long.compareUnsigned(low, Long.MIN_VALUE);
+            comparedToHalf = Long.compareUnsigned(low, Long.MIN_VALUE);
         } else {
             whole = high >>> (shift - 64);
-            againstHalf = Long.compareUnsigned(high << (128 - shift), Long.MIN_VALUE);
-            againstHalf = againstHalf == 0 && low != 0 ? 1 : againstHalf;
+            comparedToHalf = Long.compareUnsigned(high << (128 - shift), Long.MIN_VALUE);
+            comparedToHalf = comparedToHalf == 0 && low != 0 ? 1 : comparedToHalf;
         }
-        boolean up = againstHalf > 0 || (againstHalf == 0 && (whole & 1) != 0);
+        boolean up = comparedToHalf > 0 || (comparedToHalf == 0 && (whole & 1) != 0);
         return up ? whole + 1 : whole;
     }
 

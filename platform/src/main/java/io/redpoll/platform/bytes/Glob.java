@@ -49,7 +49,7 @@ public final class Glob {
             }
             int next = FAILED;
             if (at < pattern.length()) {
-                next = one(pattern, at, text.at(in), ignoresCase);
+                next = matchElement(pattern, at, text.at(in), ignoresCase);
                 repeated += (next < 0 ? ~next : next) - at - 1; // the other bytes of a class
             }
             if (next >= 0) {
@@ -73,7 +73,7 @@ public final class Glob {
 
     /// Matches the pattern element at index `at` against one byte. Returns the index `next` of the following element if
     /// it matches, otherwise `~next`.
-    private static int one(Slice pattern, int at, byte value, boolean ignoresCase) {
+    private static int matchElement(Slice pattern, int at, byte value, boolean ignoresCase) {
         return switch (pattern.at(at)) {
             case '?' -> at + 1;
             case '[' -> inClass(pattern, at + 1, value, ignoresCase);

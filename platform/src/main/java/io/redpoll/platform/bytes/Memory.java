@@ -40,26 +40,26 @@ public final class Memory {
 
     /// For assertions in allocators: tells the checker that a block was allocated. Always true.
     public static boolean allocated(long address, long length) {
-        var asked = checker;
-        if (asked != null) {
-            asked.allocated(address, length);
+        var activeChecker = checker;
+        if (activeChecker != null) {
+            activeChecker.allocated(address, length);
         }
         return true;
     }
 
     /// For assertions in allocators: tells the checker that a block was freed. Always true.
     public static boolean freed(long address, long length) {
-        var asked = checker;
-        if (asked != null) {
-            asked.freed(address, length);
+        var activeChecker = checker;
+        if (activeChecker != null) {
+            activeChecker.freed(address, length);
         }
         return true;
     }
 
     private static boolean isLive(long address, long length) {
-        var asked = checker;
-        if (asked != null) {
-            asked.requireLive(address, length);
+        var activeChecker = checker;
+        if (activeChecker != null) {
+            activeChecker.requireLive(address, length);
         }
         return true;
     }

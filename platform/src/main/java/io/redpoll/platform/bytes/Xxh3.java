@@ -53,7 +53,7 @@ public final class Xxh3 {
         if (length > 8) {
             long low = Memory.getLong(address) ^ secret(24) ^ secret(32);
             long high = Memory.getLong(address + length - 8) ^ secret(40) ^ secret(48);
-            return stir(length + Long.reverseBytes(low) + high + fold(low, high));
+            return avalanche(length + Long.reverseBytes(low) + high + fold(low, high));
         }
         if (length >= 4) {
             long first = Memory.getInt(address);
@@ -70,9 +70,9 @@ public final class Xxh3 {
                     | ((Memory.getByte(address + (length >> 1)) & 0xffL) << 24)
                     | (Memory.getByte(address + length - 1) & 0xffL)
                     | ((long) length << 8);
-            return stirWell(mixed ^ ((secret(0) & 0xffff_ffffL) ^ (secret(0) >>> 32)));
+            return avalancheXxh64(mixed ^ ((secret(0) & 0xffff_ffffL) ^ (secret(0) >>> 32)));
         }
-        return stirWell(secret(56) ^ secret(64));
+        return avalancheXxh64(secret(56) ^ secret(64));
     }
 
     private static long ofUpTo128(long address, int length) {
@@ -81,7 +81,7 @@ public final class Xxh3 {
             sum += mix(address + 16L * i, 32 * i);
             sum += mix(address + length - 16L * (i + 1), 32 * i + 16);
         }
-        return stir(sum);
+        return avalanche(sum);
     }
 
     private static long ofUpTo240(long address, int length) {
@@ -89,11 +89,11 @@ public final class Xxh3 {
         for (int i = 0; i < 8; i++) {
             sum += mix(address + 16L * i, 16 * i);
         }
-        sum = stir(sum);
+        sum = avalanche(sum);
         for (int i = 8; i < length >> 4; i++) {
             sum += mix(address + 16L * i, 16 * (i - 8) + 3);
         }
-        return stir(sum + mix(address + length - 16, 136 - 17));
+        return avalanche(sum + mix(address + length - 16, 136 - 17));
     }
 
     private static long ofLong(long address, int length) {
@@ -102,7 +102,7 @@ public final class Xxh3 {
         long at = address;
         for (; at + BLOCK_BYTES < address + length; at += BLOCK_BYTES) {
             for (int stripe = 0; stripe < STRIPES; stripe++) {
-                takeIn(sums, at + (long) stripe * STRIPE_BYTES, 8 * stripe);
+                accumulate(sums, at + (long) stripe * STRIPE_BYTES, 8 * stripe);
             }
             for (int i = 0; i < 8; i++) {
                 long sum = sums[i];
@@ -110,17 +110,17 @@ public final class Xxh3 {
             }
         }
         for (int stripe = 0; at + STRIPE_BYTES < address + length; at += STRIPE_BYTES, stripe++) {
-            takeIn(sums, at, 8 * stripe);
+            accumulate(sums, at, 8 * stripe);
         }
-        takeIn(sums, last, SECRET_BYTES - STRIPE_BYTES - 7);
+        accumulate(sums, last, SECRET_BYTES - STRIPE_BYTES - 7);
         long sum = length * PRIME64_1;
         for (int i = 0; i < 8; i += 2) {
             sum += fold(sums[i] ^ secret(11 + 8 * i), sums[i + 1] ^ secret(19 + 8 * i));
         }
-        return stir(sum);
+        return avalanche(sum);
     }
 
-    private static void takeIn(long[] sums, long stripe, int secret) {
+    private static void accumulate(long[] sums, long stripe, int secret) {
         for (int i = 0; i < 8; i++) {
             long word = Memory.getLong(stripe + 8L * i);
             long keyed = word ^ secret(secret + 8 * i);
@@ -137,15 +137,15 @@ public final class Xxh3 {
         return (one * other) ^ Math.unsignedMultiplyHigh(one, other);
     }
 
-    private static long stir(long value) {
-        long stirred = (value ^ (value >>> 37)) * PRIME_MX1;
-        return stirred ^ (stirred >>> 32);
+    private static long avalanche(long value) {
+        long mixed = (value ^ (value >>> 37)) * PRIME_MX1;
+        return mixed ^ (mixed >>> 32);
     }
 
-    private static long stirWell(long value) {
-        long stirred = (value ^ (value >>> 33)) * PRIME64_2;
-        stirred = (stirred ^ (stirred >>> 29)) * PRIME64_3;
-        return stirred ^ (stirred >>> 32);
+    private static long avalancheXxh64(long value) {
+        long mixed = (value ^ (value >>> 33)) * PRIME64_2;
+        mixed = (mixed ^ (mixed >>> 29)) * PRIME64_3;
+        return mixed ^ (mixed >>> 32);
     }
 
     private static long secret(int offset) {

@@ -128,12 +128,12 @@ public final class HttpPort implements AutoCloseable {
 
     /// Adds a health check. It returns status 200 on success, otherwise 503 with one reason per line.
     ///
-    /// @param good the response text on success
-    /// @param obstacles returns the reasons for a failure, as sentences; an empty list means success
-    public void addCheck(String path, String good, Supplier<List<String>> obstacles) {
+    /// @param successText the response text on success
+    /// @param problems returns the reasons for a failure, as sentences; an empty list means success
+    public void addCheck(String path, String successText, Supplier<List<String>> problems) {
         paths.put(path, exchange -> {
-            var found = obstacles.get();
-            var text = found.isEmpty() ? good : String.join("\n", found);
+            var found = problems.get();
+            var text = found.isEmpty() ? successText : String.join("\n", found);
             answer(exchange, found.isEmpty() ? 200 : 503, new Page(TEXT, text + "\n"));
         });
     }

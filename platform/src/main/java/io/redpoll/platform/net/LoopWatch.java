@@ -13,16 +13,16 @@ import java.util.concurrent.TimeUnit;
 ///
 /// Each check submits an empty task to every loop, so there is no cost between checks. Safe for use by any thread.
 public final class LoopWatch {
-    private static final long TURN_NS_MAX = TimeUnit.SECONDS.toNanos(30);
+    private static final long STALL_NS_MAX = TimeUnit.SECONDS.toNanos(30);
 
     /// [#longestStallNs()] covers the current period of this length and the previous one.
-    private static final long HALF_NS = TimeUnit.SECONDS.toNanos(30);
+    private static final long WINDOW_NS = TimeUnit.SECONDS.toNanos(30);
 
     private final MonotonicClock clock;
     private final List<Loop> loops = new CopyOnWriteArrayList<>();
 
     @GuardedBy("this")
-    private long halfBeganNs;
+    private long windowStartNs;
 
     @GuardedBy("this")
     private long longestNs;
@@ -32,7 +32,7 @@ public final class LoopWatch {
 
     public LoopWatch(MonotonicClock clock) {
         this.clock = clock;
-        this.halfBeganNs = clock.nowNs();
+        this.windowStartNs = clock.nowNs();
     }
 
     /// Adds loops that are not checked yet, and forgets those that have ended.
@@ -51,24 +51,24 @@ public final class LoopWatch {
     }
 
     /// Whether all loops are responsive: no task has been waiting for more than 30 s. Also submits new tasks.
-    public boolean isTurning() {
-        boolean isTurning = loops.stream().allMatch(loop -> loop.waitingNs() <= TURN_NS_MAX);
+    public boolean isResponsive() {
+        boolean isResponsive = loops.stream().allMatch(loop -> loop.waitingNs() <= STALL_NS_MAX);
         ask();
-        return isTurning;
+        return isResponsive;
     }
 
     /// The longest delay of a task in the last 30 to 60 seconds.
     public synchronized long longestStallNs() {
-        loops.forEach(loop -> note(loop.waitingNs()));
+        loops.forEach(loop -> recordStall(loop.waitingNs()));
         return Math.max(longestNs, longestBeforeNs);
     }
 
-    private synchronized void note(long stallNs) {
-        long halves = (clock.nowNs() - halfBeganNs) / HALF_NS;
+    private synchronized void recordStall(long stallNs) {
+        long halves = (clock.nowNs() - windowStartNs) / WINDOW_NS;
         if (halves > 0) {
             longestBeforeNs = halves == 1 ? longestNs : 0;
             longestNs = 0;
-            halfBeganNs += halves * HALF_NS;
+            windowStartNs += halves * WINDOW_NS;
         }
         longestNs = Math.max(longestNs, stallNs);
     }
@@ -109,7 +109,7 @@ public final class LoopWatch {
 
         @Override
         public void run() {
-            note(answer());
+            recordStall(answer());
         }
 
         private synchronized long answer() {

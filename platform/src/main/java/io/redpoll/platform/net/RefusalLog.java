@@ -19,7 +19,7 @@ public final class RefusalLog {
 
     private static final String OTHERS = "other addresses";
 
-    private final Executor inAMinute;
+    private final Executor oneMinuteDelay;
 
     /// Number of refusals for each address since its last line in the log.
     @GuardedBy("unreported")
@@ -29,9 +29,9 @@ public final class RefusalLog {
         this(CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES));
     }
 
-    /// @param inAMinute runs a task after a minute
-    RefusalLog(Executor inAMinute) {
-        this.inAMinute = inAMinute;
+    /// @param oneMinuteDelay runs a task after a minute
+    RefusalLog(Executor oneMinuteDelay) {
+        this.oneMinuteDelay = oneMinuteDelay;
     }
 
     /// Counts a refused connection from an address.
@@ -45,7 +45,7 @@ public final class RefusalLog {
             unreported.put(counted, 0L);
         }
         LOG.log(Level.WARNING, "Refused a connection from {0}: {1}", new Object[] {address, reason});
-        inAMinute.execute(() -> report(counted));
+        oneMinuteDelay.execute(() -> report(counted));
     }
 
     private void report(String address) {
@@ -61,6 +61,6 @@ public final class RefusalLog {
         LOG.log(Level.WARNING, "Refused {0} more connections from {1} within a minute", new Object[] {
             Long.toString(count), address
         });
-        inAMinute.execute(() -> report(address));
+        oneMinuteDelay.execute(() -> report(address));
     }
 }

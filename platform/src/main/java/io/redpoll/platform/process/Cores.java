@@ -3,19 +3,19 @@ package io.redpoll.platform.process;
 /// How many threads of one kind the process starts. A small container on a large machine may use all cores, but has no
 /// memory for the buffers and the scratch space of so many threads.
 public final class Cores {
-    private static final long BYTES_FOR_CORE = 128 << 20;
+    private static final long BYTES_PER_CORE = 128 << 20;
 
     /// Each event loop keeps up to 2 MB of the heap that is not charged.
-    private static final int THREADS_OF_HEAP =
+    private static final int THREADS_MAX_FOR_HEAP =
             Math.clamp(Runtime.getRuntime().maxMemory() / (8 << 20), 1, Integer.MAX_VALUE);
 
     /// The cores that the process may use, but at most one for each 128 MiB of its memory limit and 8 MB of its heap.
-    public static final int USABLE = usable(Math.min(Runtime.getRuntime().availableProcessors(), THREADS_OF_HEAP));
+    public static final int USABLE = usable(Math.min(Runtime.getRuntime().availableProcessors(), THREADS_MAX_FOR_HEAP));
 
     /// The most event loops that the memory limit and the heap can hold.
     public static final int EVENT_LOOPS_MAX = MemoryCeiling.LIMIT_BYTES == 0
-            ? THREADS_OF_HEAP
-            : Math.clamp(MemoryCeiling.LIMIT_BYTES / (BYTES_FOR_CORE / 2), 1, THREADS_OF_HEAP);
+            ? THREADS_MAX_FOR_HEAP
+            : Math.clamp(MemoryCeiling.LIMIT_BYTES / (BYTES_PER_CORE / 2), 1, THREADS_MAX_FOR_HEAP);
 
     private Cores() {}
 
@@ -29,6 +29,6 @@ public final class Cores {
 
     private static int usable(int available) {
         long limitBytes = MemoryCeiling.LIMIT_BYTES;
-        return limitBytes == 0 ? available : Math.clamp(limitBytes / BYTES_FOR_CORE, 1, available);
+        return limitBytes == 0 ? available : Math.clamp(limitBytes / BYTES_PER_CORE, 1, available);
     }
 }

@@ -16,15 +16,15 @@ import java.util.List;
 /// process, so that it can show why the start failed.
 public final class Daemon {
     /// The environment variable that identifies the second process.
-    private static final String MARK = "REDPOLL_DAEMON";
+    private static final String CHILD_VARIABLE = "REDPOLL_DAEMON";
 
-    private static final String SERVES = "\u0000serves";
+    private static final String READY_LINE = "\u0000serves";
 
     private Daemon() {}
 
     /// Whether this is the second process.
     public static boolean isServer() {
-        return System.getenv(MARK) != null;
+        return System.getenv(CHILD_VARIABLE) != null;
     }
 
     /// Starts the second process, and waits until it is ready or has ended.
@@ -33,21 +33,21 @@ public final class Daemon {
     /// @return the exit code for the first process
     public static int start(byte[] input) throws IOException {
         var builder = new ProcessBuilder(command()).redirectErrorStream(true);
-        builder.environment().put(MARK, "yes");
+        builder.environment().put(CHILD_VARIABLE, "yes");
         var server = builder.start();
         try (var in = server.getOutputStream()) {
             in.write(input);
         }
-        var said = new ArrayList<String>();
+        var outputLines = new ArrayList<String>();
         try (var out = server.inputReader(StandardCharsets.UTF_8)) {
             for (var line = out.readLine(); line != null; line = out.readLine()) {
-                if (line.equals(SERVES)) {
+                if (line.equals(READY_LINE)) {
                     return 0;
                 }
-                said.add(line);
+                outputLines.add(line);
             }
         }
-        said.forEach(System.err::println);
+        outputLines.forEach(System.err::println);
         try {
             return Math.max(1, server.waitFor());
         } catch (InterruptedException e) {
@@ -77,8 +77,8 @@ public final class Daemon {
     }
 
     /// Tells the first process that the server is ready. The standard output is not read any more after that.
-    public static void serves() {
-        System.out.println(SERVES);
+    public static void reportReady() {
+        System.out.println(READY_LINE);
         System.out.flush();
         System.setOut(new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
     }

@@ -77,7 +77,7 @@ public final class ServiceManager {
     }
 
     /// Whether messages are sent to systemd.
-    public boolean isThere() {
+    public boolean isPresent() {
         return socket != null;
     }
 

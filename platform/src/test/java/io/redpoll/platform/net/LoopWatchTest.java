@@ -23,25 +23,25 @@ class LoopWatchTest {
     @Test
     void aLoopThatDoesNotAnswerFor30SecondsIsStuck() {
         watch.add(List.<Executor>of(tasks::add, Runnable::run));
-        assertTrue(watch.isTurning());
+        assertTrue(watch.isResponsive());
         pass(30);
-        assertTrue(watch.isTurning());
+        assertTrue(watch.isResponsive());
         pass(1);
-        assertFalse(watch.isTurning());
+        assertFalse(watch.isResponsive());
         assertEquals(1, tasks.size(), "a loop that has not answered is not asked again");
 
         tasks.remove().run();
-        assertTrue(watch.isTurning());
+        assertTrue(watch.isResponsive());
     }
 
     @Test
     void timeBetweenChecksDoesNotCountAsAStall() {
         watch.add(List.<Executor>of(tasks::add));
         pass(3_600);
-        assertTrue(watch.isTurning());
+        assertTrue(watch.isResponsive());
         tasks.remove().run();
         pass(3_600);
-        assertTrue(watch.isTurning());
+        assertTrue(watch.isResponsive());
     }
 
     @Test
@@ -66,7 +66,7 @@ class LoopWatchTest {
         }));
         watch.ask();
         pass(60);
-        assertTrue(watch.isTurning());
+        assertTrue(watch.isResponsive());
     }
 
     private void pass(long seconds) {

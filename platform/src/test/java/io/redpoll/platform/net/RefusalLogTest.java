@@ -18,8 +18,8 @@ class RefusalLogTest {
     private static final Logger LOGGER = Logger.getLogger(RefusalLog.class.getName());
 
     private final List<String> lines = new ArrayList<>();
-    private final Queue<Runnable> inAMinute = new ArrayDeque<>();
-    private final RefusalLog log = new RefusalLog(inAMinute::add);
+    private final Queue<Runnable> oneMinuteDelay = new ArrayDeque<>();
+    private final RefusalLog log = new RefusalLog(oneMinuteDelay::add);
     private final Handler handler = new Handler() {
         @Override
         public void publish(LogRecord line) {
@@ -52,8 +52,8 @@ class RefusalLogTest {
     }
 
     private void aMinutePasses() {
-        for (int due = inAMinute.size(); due > 0; due--) {
-            inAMinute.remove().run();
+        for (int due = oneMinuteDelay.size(); due > 0; due--) {
+            oneMinuteDelay.remove().run();
         }
     }
 
@@ -70,7 +70,7 @@ class RefusalLogTest {
         assertEquals(
                 List.of("Refused 9999 more connections from 10.0.0.9 within a minute"), linesOf(this::aMinutePasses));
         assertEquals(List.of(), linesOf(this::aMinutePasses));
-        assertEquals(0, inAMinute.size());
+        assertEquals(0, oneMinuteDelay.size());
         assertEquals(
                 List.of("Refused a connection from 10.0.0.9: no proof"),
                 linesOf(() -> log.refused("10.0.0.9", "no proof")));

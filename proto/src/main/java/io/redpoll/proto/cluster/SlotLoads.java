@@ -7,10 +7,10 @@ import java.util.function.IntToDoubleFunction;
 public final class SlotLoads {
     /// Added to the key count of each slot. In a cluster with few keys or clients, this gives all slots about the same
     /// weight, so that a few keys or commands do not cause slots to move.
-    private static final double KEYS_BESIDES = 10;
+    private static final double BASELINE_KEYS = 10;
 
-    private static final double BYTES_BESIDES = 1024;
-    private static final double PROCESSOR_SHARE_BESIDES = 1e-5;
+    private static final double BASELINE_BYTES = 1024;
+    private static final double BASELINE_PROCESSOR_SHARE = 1e-5;
 
     /// The total weight of all slots, for each of the three measures.
     private static final double WEIGHT = 1e12;
@@ -46,9 +46,9 @@ public final class SlotLoads {
     /// integer.
     public long[] weights() {
         var weights = new long[HashSlot.COUNT];
-        add(weights, slot -> keys[slot] + KEYS_BESIDES);
-        add(weights, slot -> bytes[slot] + BYTES_BESIDES);
-        add(weights, slot -> processorShares[slot] + PROCESSOR_SHARE_BESIDES);
+        add(weights, slot -> keys[slot] + BASELINE_KEYS);
+        add(weights, slot -> bytes[slot] + BASELINE_BYTES);
+        add(weights, slot -> processorShares[slot] + BASELINE_PROCESSOR_SHARE);
         return weights;
     }
 

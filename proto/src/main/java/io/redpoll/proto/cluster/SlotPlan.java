@@ -45,12 +45,12 @@ public record SlotPlan(List<Step> steps) {
         }
         var wanted = new LinkedHashMap<ShardEntry, Integer>();
         int left = count;
-        int unseen = available;
+        int remainingAvailable = available;
         for (var source : sources) {
-            int given = (int) Math.round((double) left * size(source) / Math.max(1, unseen));
+            int given = (int) Math.round((double) left * size(source) / Math.max(1, remainingAvailable));
             wanted.put(source, size(source) - given);
             left -= given;
-            unseen -= size(source);
+            remainingAvailable -= size(source);
         }
         wanted.put(target, size(target) + count);
         return toward(wanted);
@@ -70,9 +70,9 @@ public record SlotPlan(List<Step> steps) {
 
     /// Like [#rebalance(List, long[])].
     ///
-    /// @param resting slots that must not be moved
-    public static SlotPlan rebalance(List<ShardEntry> shards, long[] weights, BitSet resting) {
-        return new SlotPlan(new WeightBalance(shards, weights, resting).steps());
+    /// @param pinned slots that must not be moved
+    public static SlotPlan rebalance(List<ShardEntry> shards, long[] weights, BitSet pinned) {
+        return new SlotPlan(new WeightBalance(shards, weights, pinned).steps());
     }
 
     /// Gives the slots of a shard to the others, so that these have about the same number.

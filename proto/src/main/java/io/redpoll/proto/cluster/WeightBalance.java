@@ -19,7 +19,7 @@ final class WeightBalance {
     private static final double TOLERANCE = 0.02;
 
     /// A slot counts as heavy if fewer than this many slots of the same weight would balance the two shards.
-    private static final int HEAVY_PART = 20;
+    private static final int HEAVY_SLOT_DIVISOR = 20;
 
     private static final Comparator<Load> BY_WEIGHT = Comparator.comparingLong(load -> load.weight);
 
@@ -27,9 +27,9 @@ final class WeightBalance {
     private final long tolerated;
 
     /// @param weights weight of each slot
-    /// @param resting slots that must not be moved
-    WeightBalance(List<ShardEntry> shards, long[] weights, BitSet resting) {
-        shards.forEach(shard -> loads.add(new Load(shard, weights, resting)));
+    /// @param pinned slots that must not be moved
+    WeightBalance(List<ShardEntry> shards, long[] weights, BitSet pinned) {
+        shards.forEach(shard -> loads.add(new Load(shard, weights, pinned)));
         long all = loads.stream().mapToLong(load -> load.weight).sum();
         tolerated = (long) (all * TOLERANCE / Math.max(1, shards.size()));
     }
@@ -72,12 +72,12 @@ final class WeightBalance {
 
         private long weight;
 
-        Load(ShardEntry shard, long[] weights, BitSet resting) {
+        Load(ShardEntry shard, long[] weights, BitSet pinned) {
             this.shard = shard;
             this.weights = weights;
             slots = SlotRanges.of(shard.getSlotsList());
             weight = slots.stream().mapToLong(slot -> weights[slot]).sum();
-            slots.andNot(resting);
+            slots.andNot(pinned);
             byWeight = new TreeSet<>(
                     Comparator.comparingLong((Integer slot) -> weights[slot]).thenComparing(Comparator.naturalOrder()));
         }
@@ -93,7 +93,7 @@ final class WeightBalance {
             if (slot < 0 || weights[slot] == 0) {
                 return -1;
             }
-            if (weights[slot] <= limit / HEAVY_PART) {
+            if (weights[slot] <= limit / HEAVY_SLOT_DIVISOR) {
                 slot = slots.length() - 1;
                 while (weights[slot] > limit) {
                     slot = slots.previousSetBit(slot - 1);

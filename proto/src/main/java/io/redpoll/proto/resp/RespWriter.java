@@ -315,15 +315,15 @@ public final class RespWriter {
     public void insertBulk(int mark, Slice value) {
         long bytes = 1L + Numbers.lengthOf(value.length()) + 2 + value.length() + 2;
         ensure(bytes);
-        int behind = Math.max(0, size() - mark); // the growth check may have removed bytes
-        long from = at - behind;
-        Memory.move(from, from + bytes, behind);
+        int bytesAfterMark = Math.max(0, size() - mark); // the growth check may have removed bytes
+        long from = at - bytesAfterMark;
+        Memory.move(from, from + bytes, bytesAfterMark);
         at = from;
         unsafeHeader('$', value.length());
         Memory.copy(value.address(), at, value.length());
         at += value.length();
         crlf();
-        at += behind;
+        at += bytesAfterMark;
     }
 
     private void headerFrom(char type, int mark, long count) {
