@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(CLUSTER)
 @Rotates
 class AddressChangeTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration WAIT_MAX = Duration.ofMinutes(2);
     private static final int NODES = 3;
     private static final int PORT = Ports.take(NODES);
 
@@ -80,7 +80,7 @@ class AddressChangeTest {
             nodes.add(start(servers, machine, network));
         }
         for (var node : nodes) {
-            servers.server(node).awaitAnswer(PATIENCE);
+            servers.server(node).awaitAnswer(WAIT_MAX);
         }
         return nodes;
     }
@@ -91,10 +91,10 @@ class AddressChangeTest {
         var create = new ArrayList<>(List.of("create", "--yes", "--replicas", "2"));
         create.addAll(List.of("--cluster-secret-file", secret.toString()));
         nodes.forEach(node -> create.add(node.address()));
-        var outcome = Programs.cli(PATIENCE, create.toArray(String[]::new));
+        var outcome = Programs.cli(WAIT_MAX, create.toArray(String[]::new));
         assertEquals(0, outcome.code(), outcome.output());
         for (var node : nodes) {
-            Await.until(node + " knows the names of all machines with sentinels", PATIENCE, () -> {
+            Await.until(node + " knows the names of all machines with sentinels", WAIT_MAX, () -> {
                 var known = servers.home(node).resolve("cluster.names");
                 return Files.exists(known) && Files.readAllLines(known).size() == NODES;
             });
@@ -112,7 +112,7 @@ class AddressChangeTest {
     private static ClusterServer awaitMaster(List<ClusterServer> nodes, ClusterServer asked) {
         Await.until(
                 "the master is at one of " + nodes,
-                PATIENCE,
+                WAIT_MAX,
                 () -> nodes.stream().anyMatch(node -> masterIs(node, asked)));
         return nodes.stream().filter(node -> masterIs(node, asked)).findFirst().orElseThrow();
     }
@@ -129,15 +129,15 @@ class AddressChangeTest {
     /// `check` finds all three.
     private static void killMaster(LocalServers servers, List<ClusterServer> nodes) throws InterruptedException {
         var master = awaitMaster(nodes, nodes.getFirst());
-        Await.met(PATIENCE, () -> {
+        Await.met(WAIT_MAX, () -> {
             var secret = servers.directory().resolve("secret").toString();
-            var check = Programs.cli(PATIENCE, "check", "--cluster-secret-file", secret, master.address());
+            var check = Programs.cli(WAIT_MAX, "check", "--cluster-secret-file", secret, master.address());
             return check.code() == 0 ? null : check.output();
         });
         var others = nodes.stream().filter(node -> !node.equals(master)).toList();
         servers.server(master).kill();
         var next = awaitMaster(others, others.getFirst());
-        Await.until(next + " accepts writes", PATIENCE, () -> "OK".equals(Wire.ask(next, "SET", "foo", "2")));
+        Await.until(next + " accepts writes", WAIT_MAX, () -> "OK".equals(Wire.ask(next, "SET", "foo", "2")));
     }
 
     @Test
@@ -156,7 +156,7 @@ class AddressChangeTest {
             var moved = start(servers, machine, 2);
             nodes.set(machine, moved);
             for (var asked : nodes) {
-                Await.until(asked + " knows where " + moved + " is", PATIENCE, () -> {
+                Await.until(asked + " knows where " + moved + " is", WAIT_MAX, () -> {
                     var view = String.valueOf(Wire.ask(asked, "CLUSTER", "NODES"));
                     return view.contains(moved.address()) && !view.contains("fail");
                 });

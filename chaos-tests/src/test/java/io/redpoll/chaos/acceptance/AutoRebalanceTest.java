@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(CLUSTER)
 @Rotates
 class AutoRebalanceTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final Duration WAIT_MAX = Duration.ofMinutes(5);
     private static final long KEYS = 2_000;
 
     @Test
@@ -33,25 +33,25 @@ class AutoRebalanceTest {
         var first = servers.addNode(options);
         var second = servers.addNode(options);
         servers.start();
-        Await.until("it has all slots", PATIENCE, () -> {
+        Await.until("it has all slots", WAIT_MAX, () -> {
             Wire.ask(first, "CLUSTER", "ADDSLOTSRANGE", "0", "16383");
             return slots(first, first) == HashSlot.COUNT;
         });
         try (var wire = new Wire(first)) {
-            Await.until("it serves", PATIENCE, () -> "OK".equals(wire.ask("SET", "key:0", "value")));
+            Await.until("it serves", WAIT_MAX, () -> "OK".equals(wire.ask("SET", "key:0", "value")));
             for (int i = 1; i < KEYS; i++) {
                 assertEquals("OK", wire.ask("SET", "key:" + i, "value"));
             }
         }
         Await.until(
                 "they form a cluster",
-                PATIENCE,
+                WAIT_MAX,
                 () -> "OK".equals(Wire.ask(first, "CLUSTER", "MEET", second.host(), Integer.toString(second.port()))));
 
         Await.until(
                 "they advise",
-                PATIENCE,
-                () -> Programs.cli(PATIENCE, "check", first.address())
+                WAIT_MAX,
+                () -> Programs.cli(WAIT_MAX, "check", first.address())
                         .output()
                         .contains("the load of the shards differs"));
         assertEquals(0, slots(first, second));
@@ -59,10 +59,10 @@ class AutoRebalanceTest {
         for (var node : List.of(first, second)) {
             assertEquals("OK", Wire.ask(node, "CONFIG", "SET", "cluster-auto-rebalance", "on"));
         }
-        Await.until("the new shard gets slots", PATIENCE, () -> slots(first, second) > 0);
+        Await.until("the new shard gets slots", WAIT_MAX, () -> slots(first, second) > 0);
         assertEquals("OK", Wire.ask(first, "CONFIG", "SET", "cluster-auto-rebalance", "off"));
         // Copies on the former owner are deleted in the background.
-        Await.until("each key is there once", PATIENCE, () -> keys(first) + keys(second) == KEYS);
+        Await.until("each key is there once", WAIT_MAX, () -> keys(first) + keys(second) == KEYS);
     }
 
     private static long keys(ClusterServer node) throws IOException {

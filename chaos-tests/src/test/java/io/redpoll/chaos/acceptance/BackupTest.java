@@ -44,7 +44,7 @@ class BackupTest {
     private static final int WRITES_BEFORE = 500;
 
     /// A time after any run of this test, in milliseconds since 1970.
-    private static final String LATER = "4102444800000";
+    private static final String FAR_FUTURE_MS = "4102444800000";
 
     /// Each writer numbers its writes, which go to all shards in turn, and waits for each reply. So a consistent
     /// snapshot contains the first writes of each writer, without a gap.
@@ -61,7 +61,7 @@ class BackupTest {
             client.hset("{hash}1", "field", "value");
             client.zadd("{zset}1", 1.5, "member");
             client.set("{expires}1", "value");
-            client.pexpireAt("{expires}1", Long.parseLong(LATER));
+            client.pexpireAt("{expires}1", Long.parseLong(FAR_FUTURE_MS));
             client.functionLoad(LIBRARY);
 
             var load = new Load(source);
@@ -254,7 +254,7 @@ class BackupTest {
             assertEquals(List.of("a", "b", "c"), client.lrange("{list}1", 0, -1));
             assertEquals("value", client.hget("{hash}1", "field"));
             assertEquals(1.5, client.zscore("{zset}1", "member"));
-            assertEquals(Long.parseLong(LATER), client.pexpireTime("{expires}1"));
+            assertEquals(Long.parseLong(FAR_FUTURE_MS), client.pexpireTime("{expires}1"));
         }
         for (var node : cluster.nodes) {
             assertTrue(String.valueOf(Wire.ask(node, "FUNCTION", "LIST")).contains("here"));
@@ -263,7 +263,7 @@ class BackupTest {
 
     /// Writers of keys `w:WRITER:NUMBER`, which are spread over all shards.
     private static final class Load {
-        private final AtomicBoolean ends = new AtomicBoolean();
+        private final AtomicBoolean isStopping = new AtomicBoolean();
         private final AtomicInteger[] begun = new AtomicInteger[WRITERS];
         private final AtomicInteger[] answered = new AtomicInteger[WRITERS];
         private final List<CompletableFuture<Void>> writers = new ArrayList<>();
@@ -281,7 +281,7 @@ class BackupTest {
 
         private void write(Cluster cluster, int writer) {
             try (var client = client(cluster)) {
-                while (!ends.get()) {
+                while (!isStopping.get()) {
                     int number = begun[writer].getAndIncrement();
                     client.set("w:" + writer + ":" + number, "value " + number);
                     answered[writer].incrementAndGet();
@@ -322,7 +322,7 @@ class BackupTest {
         }
 
         void end() throws CompletionException {
-            ends.set(true);
+            isStopping.set(true);
             writers.forEach(CompletableFuture::join);
         }
     }

@@ -40,7 +40,7 @@ class BadInputTest {
         return outcome.output();
     }
 
-    private static void says(String output, String... parts) {
+    private static void assertOutputContains(String output, String... parts) {
         for (var part : parts) {
             assertTrue(output.contains(part), () -> "'" + part + "' is not said in: " + output);
         }
@@ -49,22 +49,23 @@ class BadInputTest {
     @Test
     void anUnknownDirectiveIsRefused(LocalServers servers) throws IOException {
         var node = servers.member(Kind.NODE);
-        says(refusal(Programs.node(), "--port", "" + node.port(), "--no-such-thing", "yes"), "no-such-thing");
+        assertOutputContains(
+                refusal(Programs.node(), "--port", "" + node.port(), "--no-such-thing", "yes"), "no-such-thing");
         var file = servers.home(node).resolve("redis.conf");
         Files.writeString(file, "port " + node.port() + "\nno-such-thing yes\n");
-        says(refusal(Programs.node(), file.toString()), "no-such-thing", "2", "Bad directive");
+        assertOutputContains(refusal(Programs.node(), file.toString()), "no-such-thing", "2", "Bad directive");
     }
 
     @Test
     void aWrongValueIsRefused(LocalServers servers) {
-        says(refusal(Programs.node(), "--port", "seven"), "port", "seven");
-        says(refusal(Programs.node(), "--appendonly", "perhaps"), "appendonly");
+        assertOutputContains(refusal(Programs.node(), "--port", "seven"), "port", "seven");
+        assertOutputContains(refusal(Programs.node(), "--appendonly", "perhaps"), "appendonly");
     }
 
     @Test
     void aMissingFileIsRefused(LocalServers servers) {
-        says(refusal(Programs.node(), "/no/such/file.conf"), "/no/such/file.conf");
-        says(refusal(Programs.sentinel(), "/no/such/file.conf"), "/no/such/file.conf");
+        assertOutputContains(refusal(Programs.node(), "/no/such/file.conf"), "/no/such/file.conf");
+        assertOutputContains(refusal(Programs.sentinel(), "/no/such/file.conf"), "/no/such/file.conf");
     }
 
     @Test
@@ -77,7 +78,7 @@ class BadInputTest {
                 "" + node.port(),
                 "--dir",
                 servers.home(node).toString());
-        says(output, "" + node.port(), "in use");
+        assertOutputContains(output, "" + node.port(), "in use");
         assertEquals("PONG", Wire.ask(node, "PING"), "the first is not disturbed");
     }
 
@@ -89,7 +90,7 @@ class BadInputTest {
             var output =
                     refusal(Programs.node(), "--port", "" + node.port(), "--dir", directory, "--appendonly", "yes");
             if (directory.equals("/proc")) {
-                says(output, directory);
+                assertOutputContains(output, directory);
             }
         }
     }
@@ -105,8 +106,8 @@ class BadInputTest {
         var server = servers.server(node);
         server.start();
         assertNotEquals(0, server.awaitExit(WITHIN));
-        says(server.log(), increment.getFileName().toString());
-        says(server.log(), "cluster-cli aof accept");
+        assertOutputContains(server.log(), increment.getFileName().toString());
+        assertOutputContains(server.log(), "cluster-cli aof accept");
 
         var accepted = Programs.cli(WITHIN, "aof", "accept", servers.home(node).toString());
         assertEquals(0, accepted.code(), accepted.output());
@@ -123,7 +124,7 @@ class BadInputTest {
         servers.server(node).startAndAwait(LocalServers.START);
         long keys = (Long) Objects.requireNonNull(Wire.ask(node, "DBSIZE"));
         assertTrue(keys >= 990, keys + " keys are left");
-        says(servers.server(node).log(), increment.getFileName().toString());
+        assertOutputContains(servers.server(node).log(), increment.getFileName().toString());
     }
 
     @Test
@@ -135,7 +136,7 @@ class BadInputTest {
         var server = servers.server(node);
         server.start();
         assertNotEquals(0, server.awaitExit(WITHIN));
-        says(server.log(), increment.getFileName().toString());
+        assertOutputContains(server.log(), increment.getFileName().toString());
     }
 
     private static ClusterServer writtenNode(LocalServers servers, String... options) throws Exception {

@@ -23,7 +23,7 @@ import redis.clients.jedis.RedisClusterClient;
 @ExtendWith(SharedCluster.class)
 @Tag("slow")
 class ClusterFailoverTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(30);
     private static final int FOO = 12182;
 
     private static RedisClusterClient jedis(ClusterUnderTest cluster, ClusterServer avoiding) {
@@ -48,17 +48,17 @@ class ClusterFailoverTest {
             long killed = System.nanoTime();
             Await.until(
                     "a write to the slots of the killed master",
-                    PATIENCE,
+                    WAIT_MAX,
                     () -> "OK".equals(Wire.ask(replica, "SET", "foo", "written after")));
             System.out.printf("written %d ms after the kill%n", (System.nanoTime() - killed) / 1_000_000);
             assertEquals("written after", client.get("foo"), "the client follows the redirection");
         }
         Await.until(
                 "CLUSTER SHARDS calls the killed node `fail`",
-                PATIENCE,
+                WAIT_MAX,
                 () -> String.valueOf(Wire.ask(replica, "CLUSTER", "SHARDS")).contains("health, fail]"));
         cluster.restart(master);
-        cluster.awaitHealth(PATIENCE);
+        cluster.awaitHealth(WAIT_MAX);
         assertEquals(replica, cluster.masterOf(FOO));
         try (var wire = new Wire(master)) {
             assertEquals("OK", wire.ask("READONLY"));
@@ -85,7 +85,7 @@ class ClusterFailoverTest {
                 cluster.restart(master);
             }
         }
-        cluster.awaitHealth(PATIENCE);
+        cluster.awaitHealth(WAIT_MAX);
     }
 
     @Test
@@ -98,14 +98,14 @@ class ClusterFailoverTest {
             assertEquals(0, outcome.code(), outcome.output());
             Await.until(
                     "the replica is the master",
-                    PATIENCE,
+                    WAIT_MAX,
                     () -> cluster.masterOf(FOO).equals(replica));
             writer.awaitWrites(100);
             writer.stop();
             writer.assertNoErrors();
             System.out.printf("longest write during the hand-over: %d ms%n", writer.longestMs());
         }
-        cluster.awaitHealth(PATIENCE);
+        cluster.awaitHealth(WAIT_MAX);
     }
 
     /// Increments a key, one write after the other, through a client that follows redirections.
@@ -144,7 +144,7 @@ class ClusterFailoverTest {
 
         void awaitWrites(int more) {
             int wanted = writes.get() + more;
-            Await.until(more + " more writes", PATIENCE, () -> writes.get() >= wanted || error.get() != null);
+            Await.until(more + " more writes", WAIT_MAX, () -> writes.get() >= wanted || error.get() != null);
         }
 
         void stop() throws InterruptedException {

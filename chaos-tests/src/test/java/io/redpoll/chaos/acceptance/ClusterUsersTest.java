@@ -21,14 +21,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedCluster.class)
 @Tag("slow")
 class ClusterUsersTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(30);
 
     private static boolean canLogIn(ClusterServer node) throws IOException {
         return "OK".equals(Wire.ask(node, "AUTH", "app", "secret"));
     }
 
     private static void awaitLogin(ClusterServer node) {
-        Await.until("the login on " + node, PATIENCE, () -> canLogIn(node));
+        Await.until("the login on " + node, WAIT_MAX, () -> canLogIn(node));
     }
 
     @Test
@@ -39,7 +39,7 @@ class ClusterUsersTest {
         nodes.forEach(ClusterUsersTest::awaitLogin);
         assertEquals(1L, Wire.ask(nodes.getLast(), "ACL", "DELUSER", "app"));
         for (var node : nodes) {
-            Await.until("the end of the user on " + node, PATIENCE, () -> !canLogIn(node));
+            Await.until("the end of the user on " + node, WAIT_MAX, () -> !canLogIn(node));
         }
     }
 
@@ -63,7 +63,7 @@ class ClusterUsersTest {
         for (var sentinel : cluster.sentinels()) {
             cluster.restart(sentinel);
         }
-        cluster.awaitHealth(PATIENCE);
-        Await.until("a change", PATIENCE, () -> Long.valueOf(1).equals(Wire.ask(node, "ACL", "DELUSER", "app")));
+        cluster.awaitHealth(WAIT_MAX);
+        Await.until("a change", WAIT_MAX, () -> Long.valueOf(1).equals(Wire.ask(node, "ACL", "DELUSER", "app")));
     }
 }

@@ -29,7 +29,7 @@ import org.openqa.selenium.chrome.ChromeOptions;
 /// Gives a test class a real browser for the console, and a console process that its tests share. Pictures of the
 /// pages are in `target/screenshots`.
 final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
-    static final Duration PATIENCE = Duration.ofSeconds(60);
+    static final Duration WAIT_MAX = Duration.ofSeconds(60);
     static final Path PICTURES = Path.of("target", "screenshots");
     static final String HOSTILE = "<img src=x onerror=document.title='hacked'>";
 
@@ -99,7 +99,7 @@ final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, Afte
     }
 
     static void awaitText(String text) {
-        Await.until("the page shows '" + text + "'", PATIENCE, () -> page().contains(text));
+        Await.until("the page shows '" + text + "'", WAIT_MAX, () -> page().contains(text));
     }
 
     static String page() {
@@ -115,7 +115,7 @@ final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, Afte
     static WebElement find(String path) {
         Await.until(
                 "the page has " + path,
-                PATIENCE,
+                WAIT_MAX,
                 () -> browser.findElement(By.xpath(path)).isEnabled());
         return browser.findElement(By.xpath(path));
     }
@@ -136,7 +136,7 @@ final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, Afte
         find("//dialog//button[.='%s']".formatted(action)).sendKeys(Keys.ENTER);
         Await.until(
                 "the dialog is closed",
-                PATIENCE,
+                WAIT_MAX,
                 () -> browser.findElements(By.tagName("dialog")).isEmpty());
     }
 
@@ -146,7 +146,7 @@ final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, Afte
         // The page does not notice clear(), and would restore the former text with its next update.
         field.sendKeys(Keys.chord(Keys.CONTROL, "a"), pattern, Keys.ENTER);
         var button = browser.findElement(By.cssSelector("form.toolbar button"));
-        Await.until("the search is over", PATIENCE, () -> "false".equals(button.getDomAttribute("aria-busy")));
+        Await.until("the search is over", WAIT_MAX, () -> "false".equals(button.getDomAttribute("aria-busy")));
     }
 
     static void set(ClusterUnderTest cluster, String key, String value) throws IOException {
@@ -178,7 +178,10 @@ final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, Afte
                             List.of(
                                     Map.of("name", "prefers-color-scheme", "value", theme),
                                     Map.of("name", "prefers-reduced-motion", "value", "reduce"))));
-            assertEquals(List.of(), barriers(), () -> "with the rules of axe-core, on " + name + " in " + theme);
+            assertEquals(
+                    List.of(),
+                    accessibilityViolations(),
+                    () -> "with the rules of axe-core, on " + name + " in " + theme);
             for (int width : new int[] {1280, 1920}) {
                 browser.manage().window().setSize(new Dimension(width, width * 5 / 8));
                 Files.write(
@@ -189,7 +192,7 @@ final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, Afte
     }
 
     /// The accessibility violations that axe-core finds on the page.
-    private static @Nullable Object barriers() throws IOException {
+    private static @Nullable Object accessibilityViolations() throws IOException {
         browser.executeScript(Files.readString(Programs.home().resolve("console/node_modules/axe-core/axe.min.js")));
         return browser.executeAsyncScript("""
                 const done = arguments[0];

@@ -1,7 +1,7 @@
 package io.redpoll.chaos.acceptance;
 
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.HOSTILE;
-import static io.redpoll.chaos.acceptance.ConsoleBrowser.PATIENCE;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.WAIT_MAX;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.awaitText;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.browser;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.choose;
@@ -42,7 +42,7 @@ class ConsoleCommandsTest {
 
     private static void run(String line, String reply) {
         type("command", line + Keys.ENTER);
-        Await.until("the reply to " + line + " contains " + reply, PATIENCE, () -> {
+        Await.until("the reply to " + line + " contains " + reply, WAIT_MAX, () -> {
             var last = browser()
                     .findElement(By.cssSelector(".exchanges > div:last-child"))
                     .getText();
@@ -53,7 +53,7 @@ class ConsoleCommandsTest {
     private static void awaitLine(String line) {
         Await.until(
                 "the line is " + line,
-                PATIENCE,
+                WAIT_MAX,
                 () -> line.equals(find("//input").getDomProperty("value")));
     }
 
@@ -106,7 +106,7 @@ class ConsoleCommandsTest {
         control("Monitor").click();
         choose("1 minute");
         control("Watch commands").click();
-        Await.until("the page shows a sample", PATIENCE, () -> {
+        Await.until("the page shows a sample", WAIT_MAX, () -> {
             Wire.ask(
                     cluster.masters().getFirst(),
                     "EVAL",
@@ -119,7 +119,7 @@ class ConsoleCommandsTest {
         control("Clients and logs").click();
         Await.until(
                 "the node is no longer monitored",
-                PATIENCE,
+                WAIT_MAX,
                 () -> !String.valueOf(Wire.ask(cluster.masters().getFirst(), "CLIENT", "LIST"))
                         .contains("cmd=monitor"));
     }
@@ -137,7 +137,7 @@ class ConsoleCommandsTest {
     }
 
     private static void awaitReply(ClusterUnderTest cluster, String reply, String... words) {
-        Await.until(List.of(words) + " returns " + reply, PATIENCE, () -> reply.equals(ask(cluster, words)));
+        Await.until(List.of(words) + " returns " + reply, WAIT_MAX, () -> reply.equals(ask(cluster, words)));
     }
 
     @Test

@@ -1,7 +1,7 @@
 package io.redpoll.chaos.acceptance;
 
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.HOSTILE;
-import static io.redpoll.chaos.acceptance.ConsoleBrowser.PATIENCE;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.WAIT_MAX;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.awaitText;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.browser;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.choose;
@@ -65,7 +65,7 @@ class ConsoleOperationsTest {
         find("//form[@aria-label='%s']/button".formatted(operation)).sendKeys(Keys.ENTER);
     }
 
-    private static void carryOut(String operation, String plan, String result) {
+    private static void runOperation(String operation, String plan, String result) {
         showPlan(operation);
         awaitText(plan);
         confirm("Start");
@@ -84,7 +84,7 @@ class ConsoleOperationsTest {
         showPlan("Add a node");
         awaitText("start the console with --new-hosts elsewhere.invalid");
         type("node", added.address());
-        carryOut("Add a node", "becomes the master of a new shard", "is the master of shard-2");
+        runOperation("Add a node", "becomes the master of a new shard", "is the master of shard-2");
 
         showPlan("Rebalance");
         awaitText("8192");
@@ -92,17 +92,17 @@ class ConsoleOperationsTest {
         confirm("Cancel");
         assertEquals(first, cluster.masterOf(0));
         assertEquals(first, cluster.masterOf(16383));
-        carryOut("Rebalance", "8192", "[OK] 8,192 slots");
+        runOperation("Rebalance", "8192", "[OK] 8,192 slots");
         takePictures("operations");
 
-        carryOut("Back up", "to a new directory in " + backups, "keys of 2 shards are in " + backups);
+        runOperation("Back up", "to a new directory in " + backups, "keys of 2 shards are in " + backups);
         try (var made = Files.list(backups)) {
             assertEquals(1, made.count());
         }
 
         choose(added.address());
-        carryOut("Remove a node", "leaves the cluster and deletes its data", "has left the cluster");
-        Await.until("the key is on the first node", PATIENCE, () -> "value".equals(Wire.ask(first, "GET", "kept")));
+        runOperation("Remove a node", "leaves the cluster and deletes its data", "has left the cluster");
+        Await.until("the key is on the first node", WAIT_MAX, () -> "value".equals(Wire.ask(first, "GET", "kept")));
     }
 
     /// The operations use the cluster secret, so the nodes would not refuse them.
@@ -138,7 +138,7 @@ class ConsoleOperationsTest {
         control("Find expiring keys").click();
         Await.until(
                 "the keys are in the order of their expiry",
-                PATIENCE,
+                WAIT_MAX,
                 () -> browser().findElements(By.cssSelector("td a")).stream()
                         .map(WebElement::getText)
                         .toList()

@@ -34,7 +34,7 @@ final class ConsoleProcess implements AutoCloseable {
     String url() throws IOException {
         Await.until(
                 "the console prints its address",
-                ConsoleBrowser.PATIENCE,
+                ConsoleBrowser.WAIT_MAX,
                 () -> Files.readString(output).contains("(Ctrl-C ends it)"));
         return Files.readString(output).replaceFirst("(?s).*(http://\\S+).*", "$1");
     }

@@ -1,8 +1,8 @@
 package io.redpoll.chaos.acceptance;
 
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.HOSTILE;
-import static io.redpoll.chaos.acceptance.ConsoleBrowser.PATIENCE;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.PICTURES;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.WAIT_MAX;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.awaitText;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.browser;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.control;
@@ -88,7 +88,7 @@ class ConsoleTest {
         control("Find large keys").sendKeys(Keys.ENTER);
         awaitText("archive");
         control("Find hot keys").click();
-        Await.until("the page shows a hot key", PATIENCE, () -> {
+        Await.until("the page shows a hot key", WAIT_MAX, () -> {
             read(cluster, "archive");
             return page().contains("By network bytes");
         });
@@ -138,13 +138,13 @@ class ConsoleTest {
         awaitText("Keys that begin with");
         search("greeting");
         control("greeting").click();
-        Await.until("the value is there", PATIENCE, () -> "hello".equals(text().getDomProperty("value")));
+        Await.until("the value is there", WAIT_MAX, () -> "hello".equals(text().getDomProperty("value")));
         text().sendKeys(" world");
         control("Save").click();
         browser().findElement(By.xpath("//dialog//button[.='Save']")).click();
         Await.until(
                 "the new value is stored",
-                PATIENCE,
+                WAIT_MAX,
                 () -> cluster.masters().stream()
                         .anyMatch(master -> value(master).equals("hello world")));
     }
@@ -179,7 +179,7 @@ class ConsoleTest {
         control(key).click();
         awaitText("More elements");
         type("element", "item1999" + Keys.ENTER);
-        Await.until("only one element is shown", PATIENCE, () -> !page().contains("More elements"));
+        Await.until("only one element is shown", WAIT_MAX, () -> !page().contains("More elements"));
         assertEquals(
                 List.of("item1999"),
                 Pattern.compile("item\\d+")

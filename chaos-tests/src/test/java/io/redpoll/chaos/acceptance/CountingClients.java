@@ -32,21 +32,21 @@ final class CountingClients implements AutoCloseable {
     /// How many keys there are after [#stop()].
     static final int ALL_KEYS = CLIENTS * KEYS;
 
-    private final AtomicBoolean isOver = new AtomicBoolean();
+    private final AtomicBoolean isStopping = new AtomicBoolean();
     private final ExecutorService threads = Executors.newFixedThreadPool(CLIENTS);
     private final List<Future<?>> clients = new ArrayList<>();
 
-    CountingClients(ClusterServer entrance) {
+    CountingClients(ClusterServer seedNode) {
         for (int i = 0; i < CLIENTS; i++) {
             var name = "counter:" + i + ":";
-            clients.add(threads.submit(() -> count(entrance, name)));
+            clients.add(threads.submit(() -> count(seedNode, name)));
         }
     }
 
-    private void count(ClusterServer entrance, String name) {
-        try (var client = client(entrance)) {
+    private void count(ClusterServer seedNode, String name) {
+        try (var client = client(seedNode)) {
             long round = 0;
-            while (!isOver.get()) {
+            while (!isStopping.get()) {
                 round++;
                 for (int i = 0; i < KEYS; i++) {
                     assertEquals(round, client.incr(name + i), name + i);
@@ -59,9 +59,9 @@ final class CountingClients implements AutoCloseable {
     }
 
     /// Does not use Jedis, because Jedis retries a command after a timeout, and a repeated INCR would count twice.
-    private static RedisClusterClient client(ClusterServer entrance) {
+    private static RedisClusterClient client(ClusterServer seedNode) {
         return RedisClusterClient.builder()
-                .nodes(Set.of(new HostAndPort(entrance.host(), entrance.port())))
+                .nodes(Set.of(new HostAndPort(seedNode.host(), seedNode.port())))
                 .clientConfig(DefaultJedisClientConfig.builder()
                         .timeoutMillis((int) TIMEOUT.toMillis())
                         .build())
@@ -74,7 +74,7 @@ final class CountingClients implements AutoCloseable {
 
     /// Returns when each client has finished its round.
     void stop() throws Exception {
-        isOver.set(true);
+        isStopping.set(true);
         for (var client : clients) {
             client.get();
         }
@@ -82,7 +82,7 @@ final class CountingClients implements AutoCloseable {
 
     @Override
     public void close() {
-        isOver.set(true);
+        isStopping.set(true);
         threads.shutdown();
     }
 }

@@ -31,7 +31,7 @@ import redis.clients.jedis.JedisCluster;
 /// In each round, a client reads each of its keys, expects the number of the previous round, and writes the next one.
 /// It does not use INCR, because these clients may repeat a command that got no reply. Any error fails the test.
 final class DefaultClients implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration WAIT_MAX = Duration.ofMinutes(2);
     private static final int KEYS = 200;
 
     /// The pause after each key, so that the servers get enough processor time.
@@ -61,10 +61,10 @@ final class DefaultClients implements AutoCloseable {
         start("node", "resharding.mjs");
         Await.until(
                 "the Java clients have finished a round",
-                PATIENCE,
+                WAIT_MAX,
                 () -> readyThreads.size() == threads.size() || threads.stream().anyMatch(CompletableFuture::isDone));
         for (var script : scripts) {
-            Await.until(script.name + " has finished a round", PATIENCE, () -> Files.size(script.output) > 0);
+            Await.until(script.name + " has finished a round", WAIT_MAX, () -> Files.size(script.output) > 0);
         }
     }
 
@@ -99,7 +99,7 @@ final class DefaultClients implements AutoCloseable {
             lettuceClient.complete(client);
             run("lettuce", connection.sync()::get, connection.sync()::set);
         } finally {
-            client.shutdown(Duration.ZERO, PATIENCE);
+            client.shutdown(Duration.ZERO, WAIT_MAX);
         }
     }
 
@@ -126,7 +126,7 @@ final class DefaultClients implements AutoCloseable {
         var client = lettuceClient.resultNow();
         Await.until(
                 "Lettuce knows that " + node + " has no slots",
-                PATIENCE,
+                WAIT_MAX,
                 () -> slots.stream()
                         .map(client.getPartitions()::getPartitionBySlot)
                         .allMatch(owner -> owner != null && owner.getUri().getPort() != node.port()));
@@ -142,10 +142,10 @@ final class DefaultClients implements AutoCloseable {
         isOver = true;
         scripts.forEach(script -> script.process.destroy());
         for (var thread : threads) {
-            thread.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            thread.get(WAIT_MAX.toSeconds(), TimeUnit.SECONDS);
         }
         for (var script : scripts) {
-            script.process.waitFor(PATIENCE);
+            script.process.waitFor(WAIT_MAX);
             assertEquals("ready\ndone\n", Files.readString(script.output), script.name);
         }
     }

@@ -25,13 +25,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({PROCESS, REAL_SERVER})
 class FilesOfANodeTest {
     private static final Duration WITHIN = Duration.ofMinutes(1);
-    private static final String[] TIMED = {"--appendonly", "yes", "--aof-timestamp-enabled", "yes"};
+    private static final String[] WITH_TIMESTAMPS = {"--appendonly", "yes", "--aof-timestamp-enabled", "yes"};
 
     private static Programs.Outcome cli(String... words) {
         return Programs.cli(WITHIN, words);
     }
 
-    private static void ends(LocalServers servers, ClusterServer node) throws InterruptedException {
+    private static void terminate(LocalServers servers, ClusterServer node) throws InterruptedException {
         int code = servers.server(node).terminate(Duration.ofSeconds(10));
         assertTrue(code == 0 || code == 143, "exit code " + code);
     }
@@ -43,8 +43,8 @@ class FilesOfANodeTest {
     @Test
     @Rotates
     void dataIsRestoredToAPointInTime(LocalServers servers) throws Exception {
-        var node = servers.startNode(TIMED);
-        long good;
+        var node = servers.startNode(WITH_TIMESTAMPS);
+        long restorePointSeconds;
         try (var wire = new Wire(node)) {
             assertEquals("OK", wire.ask("SET", "in the base", "1"));
             assertTrue(wire.text("BGREWRITEAOF").contains("started"));
@@ -53,11 +53,11 @@ class FilesOfANodeTest {
                     WITHIN,
                     () -> wire.text("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
             assertEquals("OK", wire.ask("SET", "behind it", "2"));
-            good = now();
-            Await.until("the next second", WITHIN, () -> now() > good + 1);
+            restorePointSeconds = now();
+            Await.until("the next second", WITHIN, () -> now() > restorePointSeconds + 1);
             assertEquals("OK", wire.ask("FLUSHALL"));
         }
-        ends(servers, node);
+        terminate(servers, node);
         var data = servers.home(node);
         var checked = cli("aof", "check", data.toString());
         assertEquals(0, checked.code(), checked.output());
@@ -67,31 +67,31 @@ class FilesOfANodeTest {
         assertEquals(0, redis.code(), redis.output());
 
         var copy = servers.directory().resolve("copy");
-        var made = cli("aof", "truncate", "--at", "@" + good, "--to", copy.toString(), data.toString());
+        var made = cli("aof", "truncate", "--at", "@" + restorePointSeconds, "--to", copy.toString(), data.toString());
         assertEquals(0, made.code(), made.output());
-        var again = cli("aof", "truncate", "--at", "@" + good, "--to", copy.toString(), data.toString());
+        var again = cli("aof", "truncate", "--at", "@" + restorePointSeconds, "--to", copy.toString(), data.toString());
         assertEquals(1, again.code(), again.output());
         assertTrue(again.output().contains("is not empty"), again.output());
         var early = cli("aof", "truncate", "--at", "2020-01-01T00:00:00Z", "--to", copy + "-2", data.toString());
         assertEquals(1, early.code(), early.output());
         assertTrue(early.output().contains("has timestamps only from"), early.output());
 
-        var back = servers.startNode("--dir", copy.toString(), "--appendonly", "yes", "--aof-verify", "strict");
-        assertEquals("1", Wire.ask(back, "GET", "in the base"));
-        assertEquals("2", Wire.ask(back, "GET", "behind it"));
+        var restored = servers.startNode("--dir", copy.toString(), "--appendonly", "yes", "--aof-verify", "strict");
+        assertEquals("1", Wire.ask(restored, "GET", "in the base"));
+        assertEquals("2", Wire.ask(restored, "GET", "behind it"));
     }
 
     @Test
     void damageIsFound(LocalServers servers) throws Exception {
-        var node = servers.startNode(TIMED);
+        var node = servers.startNode(WITH_TIMESTAMPS);
         assertEquals("OK", Wire.ask(node, "SET", "k", "a value to be damaged"));
         assertEquals("OK", Wire.ask(node, "SAVE"));
-        ends(servers, node);
+        terminate(servers, node);
         var data = servers.home(node);
         var rdb = data.resolve("dump.rdb");
-        var sound = cli("rdb", "check", rdb.toString());
-        assertEquals(0, sound.code(), sound.output());
-        assertTrue(sound.output().contains("1 keys in 1 databases, 0 of them with an expiry"), sound.output());
+        var intact = cli("rdb", "check", rdb.toString());
+        assertEquals(0, intact.code(), intact.output());
+        assertTrue(intact.output().contains("1 keys in 1 databases, 0 of them with an expiry"), intact.output());
 
         damage(rdb);
         var damaged = cli("rdb", "check", rdb.toString());
@@ -104,9 +104,9 @@ class FilesOfANodeTest {
         var noFile = cli("rdb", "check", data.resolve("other.rdb").toString());
         assertEquals(1, noFile.code(), noFile.output());
         assertTrue(noFile.output().contains("there is no file"), noFile.output());
-        var nothing = cli("aof", "check", servers.directory().resolve("nothing").toString());
-        assertEquals(1, nothing.code(), nothing.output());
-        assertTrue(nothing.output().contains("no *.manifest"), nothing.output());
+        var missing = cli("aof", "check", servers.directory().resolve("nothing").toString());
+        assertEquals(1, missing.code(), missing.output());
+        assertTrue(missing.output().contains("no *.manifest"), missing.output());
     }
 
     /// Flips a bit in the middle of the value.

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @Needs(CLUSTER)
 @Rotates
 class ForcedFailoverTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 
     @Test
     void operatorPromotesTheOnlyNodeAndForgetsTheOther() throws Exception {
@@ -36,7 +36,7 @@ class ForcedFailoverTest {
 
             Await.until(
                     "the master counts as down",
-                    PATIENCE,
+                    WAIT_MAX,
                     () -> String.valueOf(Wire.ask(replica, "CLUSTER", "NODES")).contains("master,fail"));
             assertTrue(String.valueOf(Wire.ask(replica, "CLUSTER", "INFO")).contains("cluster_known_nodes:2"));
             var outcome = cluster.cli("failover", "--force", replica.address());

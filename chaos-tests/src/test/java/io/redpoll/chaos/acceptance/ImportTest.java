@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ServersOfATest.class)
 @Needs({CLUSTER, REAL_SERVER})
 class ImportTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration WAIT_MAX = Duration.ofMinutes(2);
     private static final String LATER = "4102444800000";
 
     private static RedisServer redis(LocalServers servers) throws IOException {
@@ -56,7 +56,7 @@ class ImportTest {
     }
 
     private static Programs.Outcome run(List<String> command) {
-        return Programs.run(PATIENCE, command.toArray(String[]::new));
+        return Programs.run(WAIT_MAX, command.toArray(String[]::new));
     }
 
     @Test
@@ -98,7 +98,7 @@ class ImportTest {
             var imported = CompletableFuture.supplyAsync(
                     () -> run(withEnter(enter, importFrom(redis, target, "--follow", "--replace"))),
                     Thread::startVirtualThread);
-            Await.until("the first copy", PATIENCE, () -> Wire.ask(target, "GET", "copied") != null);
+            Await.until("the first copy", WAIT_MAX, () -> Wire.ask(target, "GET", "copied") != null);
 
             from.ask("FLUSHDB");
             Files.createFile(enter);
@@ -116,7 +116,7 @@ class ImportTest {
     void followsAWriterIntoACluster(LocalServers servers) throws Exception {
         var target = servers.startNode("--cluster-enabled", "yes", "--save", "");
         assertEquals("OK", Wire.ask(target, "CLUSTER", "ADDSLOTSRANGE", "0", "16383"));
-        Await.until("the cluster serves", PATIENCE, () -> "OK".equals(Wire.ask(target, "SET", "before", "1")));
+        Await.until("the cluster serves", WAIT_MAX, () -> "OK".equals(Wire.ask(target, "SET", "before", "1")));
         assertEquals(1L, Wire.ask(target, "DEL", "before"));
         var enter = servers.directory().resolve("enter");
         try (var redis = redis(servers);
@@ -129,9 +129,9 @@ class ImportTest {
                     () -> run(withEnter(enter, importFrom(redis, target, "--follow", "--compare"))),
                     Thread::startVirtualThread);
             Await.until(
-                    "the first copy", PATIENCE, () -> imported.isDone() || Wire.ask(target, "GET", "counter") != null);
+                    "the first copy", WAIT_MAX, () -> imported.isDone() || Wire.ask(target, "GET", "counter") != null);
             var first = Objects.requireNonNull(Wire.ask(target, "GET", "counter"));
-            Await.until("commands follow", PATIENCE, () -> !first.equals(Wire.ask(target, "GET", "counter")));
+            Await.until("commands follow", WAIT_MAX, () -> !first.equals(Wire.ask(target, "GET", "counter")));
             isOver.set(true);
             var count = writes.join();
             Files.createFile(enter);

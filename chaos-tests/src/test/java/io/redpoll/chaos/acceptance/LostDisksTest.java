@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedCluster.class)
 @Needs(TIME)
 class LostDisksTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(30);
     private static final int FOO = 12182;
     private static final int BAR = 5061;
 
@@ -55,7 +55,7 @@ class LostDisksTest {
 
         cluster.restart(lostMaster);
         cluster.restart(lostReplica);
-        cluster.awaitHealth(PATIENCE);
+        cluster.awaitHealth(WAIT_MAX);
 
         assertEquals(successor, cluster.masterOf(FOO));
         assertEquals(master, cluster.masterOf(BAR));
@@ -86,10 +86,10 @@ class LostDisksTest {
         cluster.kill(master);
         Await.until(
                 "the replica is the master",
-                PATIENCE,
+                WAIT_MAX,
                 () -> "OK".equals(Wire.ask(replica, "SET", "other{foo}", "kept")));
         cluster.restart(master);
-        cluster.awaitHealth(PATIENCE);
+        cluster.awaitHealth(WAIT_MAX);
         awaitKey(master, "foo");
         awaitKey(master, "other{foo}");
         for (var node : cluster.nodes()) {

@@ -25,14 +25,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(CLUSTER)
 @Rotates
 class MachineReplacementTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration WAIT_MAX = Duration.ofMinutes(1);
 
     private static ClusterServer start(LocalServers servers) throws IOException {
         return servers.startNode("--cluster-enabled", "yes", "--appendonly", "yes");
     }
 
     private static String cli(String... words) {
-        var outcome = Programs.cli(PATIENCE, words);
+        var outcome = Programs.cli(WAIT_MAX, words);
         assertEquals(0, outcome.code(), outcome.output());
         return outcome.output();
     }
@@ -83,7 +83,7 @@ class MachineReplacementTest {
         var killed = named(nodes, former);
         nodes.remove(killed);
         servers.server(killed).kill();
-        Await.until("another node is the master", PATIENCE, () -> !master(nodes).equals(former));
+        Await.until("another node is the master", WAIT_MAX, () -> !master(nodes).equals(former));
         assertEquals("1", Wire.ask(named(nodes, master(nodes)), "GET", "foo"));
     }
 

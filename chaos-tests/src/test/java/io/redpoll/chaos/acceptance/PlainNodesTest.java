@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ServersOfATest.class)
 @Needs({CLUSTER, REAL_SERVER})
 class PlainNodesTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration WAIT_MAX = Duration.ofMinutes(1);
 
     private static ClusterServer node(LocalServers servers) {
         return servers.addNode(List.of("--cluster-enabled", "yes", "--appendonly", "yes"));
@@ -36,7 +36,7 @@ class PlainNodesTest {
 
     private static String redisCli(String... words) {
         var outcome = Programs.run(
-                PATIENCE,
+                WAIT_MAX,
                 Stream.concat(Stream.of("redis-cli", "--cluster"), Stream.of(words))
                         .toArray(String[]::new));
         assertEquals(0, outcome.code(), outcome.output());
@@ -56,7 +56,7 @@ class PlainNodesTest {
             throws InterruptedException {
         servers.server(nodes.getFirst()).kill();
         var successor = new AtomicReference<ClusterServer>();
-        Await.until("a replica replaces the first node", PATIENCE, () -> {
+        Await.until("a replica replaces the first node", WAIT_MAX, () -> {
             for (var node : nodes.subList(1, nodes.size())) {
                 if ("OK".equals(Wire.ask(node, "SET", "bar", "1"))) {
                     successor.set(node);
@@ -69,7 +69,7 @@ class PlainNodesTest {
     }
 
     private static void awaitOk(ClusterServer node, String... command) {
-        Await.until(node + " answers " + command[0] + " with OK", PATIENCE, () -> "OK".equals(Wire.ask(node, command)));
+        Await.until(node + " answers " + command[0] + " with OK", WAIT_MAX, () -> "OK".equals(Wire.ask(node, command)));
     }
 
     @Test
@@ -92,7 +92,7 @@ class PlainNodesTest {
         assertEquals("1", Wire.ask(replica, "GET", "bar"));
         Await.until(
                 "the former master follows",
-                PATIENCE,
+                WAIT_MAX,
                 () -> Topology.of(master).masters().size() == 3
                         && String.valueOf(Wire.ask(master, "INFO", "replication"))
                                 .contains("master_link_status:up"));
@@ -105,7 +105,7 @@ class PlainNodesTest {
         var nodes = startNodes(servers, 3);
         var create = new ArrayList<>(List.of("create", "--replicas", "2", "--yes"));
         nodes.forEach(node -> create.add(node.address()));
-        var outcome = Programs.cli(PATIENCE, create.toArray(String[]::new));
+        var outcome = Programs.cli(WAIT_MAX, create.toArray(String[]::new));
         assertEquals(0, outcome.code(), outcome.output());
         failOverFirst(servers, nodes);
     }
@@ -120,7 +120,7 @@ class PlainNodesTest {
         assertTrue(String.valueOf(Wire.ask(node, "CLUSTER", "INFO")).contains("cluster_state:ok"));
         servers.server(node).kill();
         servers.server(node).startAndAwait(LocalServers.START);
-        Await.until("it serves again", PATIENCE, () -> "1".equals(Wire.ask(node, "GET", "foo")));
+        Await.until("it serves again", WAIT_MAX, () -> "1".equals(Wire.ask(node, "GET", "foo")));
 
         assertEquals(1L, Wire.ask(node, "DEL", "foo"));
         for (var other : nodes.subList(1, 3)) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 @Needs(CLUSTER)
 @Rotates
 class RefusedMasterTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 
     private static void addKey(Path appendOnlyDirectory) throws IOException {
         var manifest = Files.readAllLines(appendOnlyDirectory.resolve("appendonly.aof.manifest"));
@@ -37,20 +37,20 @@ class RefusedMasterTest {
             var master = cluster.masterOf(0);
             var replica = cluster.replicasOf(master).getFirst();
             var directory = assertInstanceOf(List.class, Wire.ask(replica, "CONFIG", "GET", "dir"));
-            assertEquals(0, cluster.terminate(replica, PATIENCE));
+            assertEquals(0, cluster.terminate(replica, WAIT_MAX));
             addKey(Path.of(String.valueOf(directory.getLast()), "appendonlydir"));
             cluster.restart(replica);
 
             Await.until(
                     "the log says what to do",
-                    PATIENCE,
+                    WAIT_MAX,
                     () -> cluster.log(replica).contains("start the node with an empty directory"));
             assertEquals(1L, Wire.ask(replica, "DBSIZE"));
 
             cluster.kill(replica);
             cluster.loseData(replica);
             cluster.restart(replica);
-            cluster.awaitHealth(PATIENCE);
+            cluster.awaitHealth(WAIT_MAX);
 
             assertEquals(List.of(replica), cluster.replicasOf(master));
         }

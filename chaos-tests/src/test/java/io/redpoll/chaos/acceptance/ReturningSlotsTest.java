@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({CLUSTER, REAL_SERVER})
 @Rotates
 class ReturningSlotsTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration WAIT_MAX = Duration.ofMinutes(2);
 
     /// The slot of `{k}`.
     private static final String SLOT = "7629";
@@ -40,7 +40,7 @@ class ReturningSlotsTest {
     private static void awaitOk(ClusterServer node, String... command) {
         Await.until(
                 node + " answers " + String.join(" ", command) + " with OK",
-                PATIENCE,
+                WAIT_MAX,
                 () -> "OK".equals(Wire.ask(node, command)));
     }
 
@@ -52,7 +52,7 @@ class ReturningSlotsTest {
         awaitOk(first, "EVAL", FILL, "1", "{k}");
         Await.until(
                 "both know each other",
-                PATIENCE,
+                WAIT_MAX,
                 () -> String.valueOf(Wire.ask(first, "CLUSTER", "NODES")).contains(id(second))
                         && String.valueOf(Wire.ask(second, "CLUSTER", "NODES")).contains(id(first)));
     }
@@ -65,7 +65,7 @@ class ReturningSlotsTest {
     private static void migrate(ClusterServer source, ClusterServer target, String first, String last)
             throws IOException {
         awaitOk(source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", id(target));
-        Await.until("the slots have moved", PATIENCE, () -> "30000".equals(Wire.ask(target, "GET", "{k}30000")));
+        Await.until("the slots have moved", WAIT_MAX, () -> "30000".equals(Wire.ask(target, "GET", "{k}30000")));
     }
 
     @Test
@@ -81,9 +81,9 @@ class ReturningSlotsTest {
         assertEquals("OK", Wire.ask(second, "SET", "{k}1", "new"));
 
         // Retried, because redis-cli refuses to begin while a node still has an older map than the others.
-        Await.met(PATIENCE, () -> {
+        Await.met(WAIT_MAX, () -> {
             var outcome = Programs.run(
-                    PATIENCE,
+                    WAIT_MAX,
                     "redis-cli",
                     "--cluster",
                     "reshard",
@@ -100,7 +100,7 @@ class ReturningSlotsTest {
         assertEquals("new", Wire.ask(first, "GET", "{k}1"));
         assertNull(Wire.ask(first, "GET", "{k}30000"));
         assertEquals(1L, Wire.ask(first, "DBSIZE"));
-        Await.until("the replica has the same", PATIENCE, () -> Long.valueOf(1).equals(Wire.ask(replica, "DBSIZE")));
+        Await.until("the replica has the same", WAIT_MAX, () -> Long.valueOf(1).equals(Wire.ask(replica, "DBSIZE")));
     }
 
     @Test
@@ -113,7 +113,7 @@ class ReturningSlotsTest {
                 String.valueOf(Wire.ask(first, "CLUSTER", "REPLICATE", id(second))));
         migrate(first, second, "0", "16383");
         awaitOk(first, "CLUSTER", "REPLICATE", id(second));
-        Await.until("it has the data of its new master", PATIENCE, () -> {
+        Await.until("it has the data of its new master", WAIT_MAX, () -> {
             var replication = String.valueOf(Wire.ask(first, "INFO", "replication"));
             return replication.contains("master_link_status:up")
                     && Long.valueOf(30_000).equals(Wire.ask(first, "DBSIZE"));

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @ExtendWith(ServersOfATest.class)
 @Needs({CLUSTER, OTHER_PROGRAMS})
 class SentinelClientsTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(30);
     /// The target is two seconds, of which Redisson and node-redis spend up to one between their attempts. That
     /// needs a quiet machine, so only the full run requires it. The other limit is still only half of
     /// `down-after-milliseconds`.
@@ -71,7 +71,7 @@ class SentinelClientsTest {
             }
 
             sentinels.forEach(sentinel -> awaitComplete(sentinel, second));
-            Await.until("both replicas have a write", PATIENCE, () -> isReplicated(second, "before the kill"));
+            Await.until("both replicas have a write", WAIT_MAX, () -> isReplicated(second, "before the kill"));
             long killedNs = System.nanoTime();
             servers.server(second).kill();
             var third = awaitSuccessor(servers, second);
@@ -83,7 +83,7 @@ class SentinelClientsTest {
             awaitFollowing(second);
             Await.until(
                     "the old master has what it missed",
-                    PATIENCE,
+                    WAIT_MAX,
                     () -> "after the kill".equals(Wire.ask(second, "GET", "k")));
         }
     }
@@ -119,7 +119,7 @@ class SentinelClientsTest {
             }
         }
         var mget = Stream.concat(Stream.of("MGET"), writers.keys().stream()).toArray(String[]::new);
-        Await.met(PATIENCE, () -> {
+        Await.met(WAIT_MAX, () -> {
             LockSupport.parkNanos(POLL_NS);
             var values = assertInstanceOf(List.class, Wire.ask(master, mget));
             for (int i = 0; i < values.size(); i++) {
@@ -142,7 +142,7 @@ class SentinelClientsTest {
     }
 
     private static void awaitFollowing(ClusterServer replica) {
-        Await.until(replica + " follows the new master", PATIENCE, () -> {
+        Await.until(replica + " follows the new master", WAIT_MAX, () -> {
             var role = assertInstanceOf(List.class, Wire.ask(replica, "ROLE"));
             return "slave".equals(role.getFirst()) && "connected".equals(role.get(3));
         });
@@ -179,7 +179,7 @@ class SentinelClientsTest {
     void strictNodesHaveAMasterAfterAllServersWereRestarted(
             boolean isAfterFailover, boolean areSentinelsNew, LocalServers servers) throws Exception {
         var master = start(servers, 1000, "--replication-mode", "strict");
-        Await.until("both replicas have a write", PATIENCE, () -> isReplicated(master, "1"));
+        Await.until("both replicas have a write", WAIT_MAX, () -> isReplicated(master, "1"));
         if (isAfterFailover) {
             servers.server(master).terminate(Duration.ofSeconds(20));
             servers.server(master).startAndAwait(LocalServers.START);
@@ -203,7 +203,7 @@ class SentinelClientsTest {
     @Rotates
     void strictNodesHaveAMasterAfterAnOperatorHasReplacedIt(LocalServers servers) throws Exception {
         var master = start(servers, 1000, "--replication-mode", "strict");
-        Await.until("both replicas have a write", PATIENCE, () -> isReplicated(master, "1"));
+        Await.until("both replicas have a write", WAIT_MAX, () -> isReplicated(master, "1"));
         var successor = servers.members(Kind.NODE).get(1);
         var other = servers.members(Kind.NODE).get(2);
         var sentinels = servers.members(Kind.SENTINEL);
@@ -217,13 +217,13 @@ class SentinelClientsTest {
 
         Await.until(
                 "the master confirms that its replicas are forgotten",
-                PATIENCE,
+                WAIT_MAX,
                 () -> Long.valueOf(1).equals(Wire.ask(sentinels.getFirst(), "SENTINEL", "RESET", "*")));
         awaitMasterWithData(servers); // needs a replica that was found again
     }
 
     private static void awaitMasterWithData(LocalServers servers) {
-        Await.until("a node accepts writes", PATIENCE, () -> {
+        Await.until("a node accepts writes", WAIT_MAX, () -> {
             for (var node : servers.members(Kind.NODE)) {
                 if ("OK".equals(Wire.ask(node, "SET", "after", "2"))) {
                     return "1".equals(Wire.ask(node, "GET", "k"));
@@ -275,7 +275,7 @@ class SentinelClientsTest {
 
     /// Waits until a sentinel knows the master, both replicas and both other sentinels.
     private static void awaitComplete(ClusterServer sentinel, ClusterServer master) {
-        Await.met(PATIENCE, () -> {
+        Await.met(WAIT_MAX, () -> {
             try (var wire = new Wire(sentinel)) {
                 var address = wire.ask("SENTINEL", "get-master-addr-by-name", "mymaster");
                 if (!List.of(master.host(), "" + master.port()).equals(address)) {

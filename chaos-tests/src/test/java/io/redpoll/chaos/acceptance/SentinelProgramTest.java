@@ -21,10 +21,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /// The sentinel program as a user sees it on the command line.
 @Needs(PROCESS)
 class SentinelProgramTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration WAIT_MAX = Duration.ofMinutes(1);
 
     private static String output(String argument) throws IOException, InterruptedException {
-        var outcome = Programs.run(PATIENCE, Programs.sentinel(), argument);
+        var outcome = Programs.run(WAIT_MAX, Programs.sentinel(), argument);
         assertEquals(0, outcome.code(), outcome.output());
         return outcome.output();
     }
@@ -47,6 +47,6 @@ class SentinelProgramTest {
         assertEquals(new Wire.Failure("ERR No shutdown in progress."), Wire.ask(sentinel, "SHUTDOWN", "ABORT"));
         assertEquals(new Wire.Failure("ERR syntax error"), Wire.ask(sentinel, "SHUTDOWN", "LATER"));
         assertThrows(IOException.class, () -> Wire.ask(sentinel, "SHUTDOWN"));
-        assertEquals(0, servers.server(sentinel).awaitExit(PATIENCE));
+        assertEquals(0, servers.server(sentinel).awaitExit(WAIT_MAX));
     }
 }

@@ -28,7 +28,7 @@ import redis.clients.jedis.params.SetParams;
 @ExtendWith(ServersOfATest.class)
 @Needs(PROCESS)
 class SingleNodeTest {
-    private static void ends(LocalServers servers, ClusterServer node) throws InterruptedException {
+    private static void terminate(LocalServers servers, ClusterServer node) throws InterruptedException {
         int code = servers.server(node).terminate(Duration.ofSeconds(10));
         assertTrue(code == 0 || code == 143, "exit code " + code);
     }
@@ -49,7 +49,7 @@ class SingleNodeTest {
                     "OK",
                     client.set("greeting", "hello again", SetParams.setParams().nx()));
         }
-        ends(servers, node);
+        terminate(servers, node);
         restart(servers, node);
         try (var wire = new Wire(node)) {
             assertEquals("hello again", wire.ask("GET", "greeting"));
@@ -81,7 +81,7 @@ class SingleNodeTest {
     void keepsNothingWithoutAFile(LocalServers servers) throws Exception {
         var node = servers.startNode("--save", "");
         assertEquals("OK", Wire.ask(node, "SET", "k", "v"));
-        ends(servers, node);
+        terminate(servers, node);
         restart(servers, node);
         assertNull(Wire.ask(node, "GET", "k"));
     }
@@ -91,7 +91,7 @@ class SingleNodeTest {
     void savesItsDataOnSigterm(LocalServers servers) throws Exception {
         var node = servers.startNode();
         assertEquals("OK", Wire.ask(node, "SET", "k", "v"));
-        ends(servers, node);
+        terminate(servers, node);
         restart(servers, node);
         assertEquals("v", Wire.ask(node, "GET", "k"));
     }
@@ -126,7 +126,7 @@ class SingleNodeTest {
             assertEquals("OK", wire.ask("CONFIG", "REWRITE"));
         }
         assertTrue(Files.readString(file).contains("maxmemory-policy noeviction"), Files.readString(file));
-        ends(servers, node);
+        terminate(servers, node);
     }
 
     @Test

@@ -39,7 +39,7 @@ public final class Installation implements AutoCloseable {
     public static final List<Integer> CLIENT_PORTS = List.of(NODE_PORT, SENTINEL_PORT);
 
     private static final String DOMAIN = "redis-headless.default.svc.cluster.local";
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(90);
     /// Each check starts several processes, which must leave the servers enough processor time.
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(150);
     /// The exit codes of a daemon's parent, and after SIGKILL and SIGTERM.
@@ -118,7 +118,7 @@ public final class Installation implements AutoCloseable {
 
     /// Runs a Bash script on the host for clients, and waits for its end.
     public Programs.Outcome run(String script) {
-        return Programs.run(PATIENCE, command(clientHost(), script));
+        return Programs.run(WAIT_MAX, command(clientHost(), script));
     }
 
     /// Like [#run(String)], for a script that must succeed.
@@ -151,7 +151,7 @@ public final class Installation implements AutoCloseable {
     ///
     /// @throws AssertionError after a timeout, or as soon as a started script has failed
     public void await(Await.Condition condition) {
-        Await.met(PATIENCE, () -> {
+        Await.met(WAIT_MAX, () -> {
             for (var entry : processesByLog.entrySet()) {
                 var process = entry.getValue();
                 if (!process.isAlive() && !EXPECTED_EXIT_CODES.contains(process.exitValue())) {

@@ -196,9 +196,9 @@ class ComposeTest {
     private static @Nullable String missingForCluster() {
         var info = Docker.output("exec", PROJECT + "-node-0-1", "sh", "-c", """
                 for i in 0 1 2 3 4 5; do redis-cli -h node-$i cluster info; done; true""");
-        boolean isWhole = Stream.of("cluster_state:ok", "cluster_known_nodes:6", "cluster_size:3")
+        boolean isComplete = Stream.of("cluster_state:ok", "cluster_known_nodes:6", "cluster_size:3")
                 .allMatch(line -> info.lines().filter(line::equals).count() == 6);
-        return isWhole ? null : info;
+        return isComplete ? null : info;
     }
 
     /// The output of redis-cli, which follows redirects.

@@ -67,7 +67,7 @@ enum PortAttack implements Attack {
             if (attack.get(DURATION_MAX.toMillis(), TimeUnit.MILLISECONDS) == 0) {
                 throw new IOException("the server has closed all connections");
             }
-        } catch (TimeoutException over) {
+        } catch (TimeoutException timeout) {
             // The attack has run for long enough.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -32,7 +32,7 @@ final class AppendingWriters implements AutoCloseable {
     private static final int LISTS_PER_WRITER = 8;
     private static final String SEPARATOR = ";";
     private static final long REPLICATION_MS_MAX = 100;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(30);
 
     /// Distinguishes the lists from those of earlier tests.
     private final long run = System.nanoTime();
@@ -102,7 +102,7 @@ final class AppendingWriters implements AutoCloseable {
         } catch (JedisException failed) {
             for (var cause : failed.getSuppressed()) {
                 if (cause instanceof JedisAskDataException ask) {
-                    return appendAsking(ask.getTargetNode(), list, element);
+                    return appendAfterAskRedirect(ask.getTargetNode(), list, element);
                 }
             }
             return isRefusal(failed) ? Outcome.REFUSED : Outcome.UNKNOWN;
@@ -117,7 +117,7 @@ final class AppendingWriters implements AutoCloseable {
     }
 
     /// Follows an ASK redirection, which a client that makes only one attempt does not do by itself.
-    private static Outcome appendAsking(HostAndPort target, String list, String element) {
+    private static Outcome appendAfterAskRedirect(HostAndPort target, String list, String element) {
         var outcome = Outcome.UNKNOWN;
         try (var node = new Jedis(target)) {
             node.asking();
@@ -138,7 +138,7 @@ final class AppendingWriters implements AutoCloseable {
     /// Waits until this many more writes were answered.
     void awaitWrites(int count, String when) {
         long wanted = history.answered() + count;
-        Await.until(count + " more writes " + when, PATIENCE, () -> history.answered() >= wanted);
+        Await.until(count + " more writes " + when, WAIT_MAX, () -> history.answered() >= wanted);
     }
 
     /// Lets each writer complete its current write.

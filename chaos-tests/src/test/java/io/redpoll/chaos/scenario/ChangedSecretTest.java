@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class ChangedSecretTest {
     private static final String NEXT = "another secret";
     private static final String REFUSAL = "Only a process that knows cluster-secret";
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration WAIT_MAX = Duration.ofMinutes(3);
 
     @Test
     void noProcessRefusesAnotherWhileTheSecretIsChanged() throws Exception {
@@ -36,8 +36,8 @@ class ChangedSecretTest {
             for (var member : members(cluster)) {
                 assertFalse(cluster.log(member).contains(REFUSAL), () -> "the log of " + member);
             }
-            var withTheOldOne = cluster.cli("info");
-            assertTrue(withTheOldOne.output().contains(REFUSAL), withTheOldOne.output());
+            var withOldSecret = cluster.cli("info");
+            assertTrue(withOldSecret.output().contains(REFUSAL), withOldSecret.output());
         }
     }
 
@@ -48,9 +48,9 @@ class ChangedSecretTest {
 
     private static void restartInTurn(ClusterUnderTest cluster) throws Exception {
         for (var member : members(cluster)) {
-            assertEquals(0, cluster.terminate(member, PATIENCE), member::toString);
+            assertEquals(0, cluster.terminate(member, WAIT_MAX), member::toString);
             cluster.restart(member);
-            cluster.awaitHealth(PATIENCE);
+            cluster.awaitHealth(WAIT_MAX);
         }
     }
 }

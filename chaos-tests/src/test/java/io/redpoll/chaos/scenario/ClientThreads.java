@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /// The threads of a workload. Each one works until [#isStopping()].
 final class ClientThreads implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(30);
     private static final Duration PAUSE_AFTER_FAILURE = Duration.ofMillis(5);
 
     private final List<Thread> threads = new ArrayList<>();
@@ -45,7 +45,7 @@ final class ClientThreads implements AutoCloseable {
     void stop() throws InterruptedException {
         stopping = true;
         for (var thread : threads) {
-            if (!thread.join(PATIENCE)) {
+            if (!thread.join(WAIT_MAX)) {
                 var where = new AssertionError(thread.getName() + " hangs");
                 where.setStackTrace(thread.getStackTrace());
                 throw where;

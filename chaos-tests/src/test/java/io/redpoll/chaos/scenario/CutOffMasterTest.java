@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 @Needs({CLUSTER, ROOT})
 @Rotates
 class CutOffMasterTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(60);
     private static final int FAULTS =
             Integer.getInteger("cut.faults", Tier.current().pick(0, 2, 40));
 
@@ -66,7 +66,7 @@ class CutOffMasterTest {
         var next = new Writes();
         try (var oldClient = new PinnedClients(List.of(master), List.of(old));
                 var nextClient = new PinnedClients(List.of(replica), List.of(next))) {
-            Await.until("the master acknowledges", PATIENCE, () -> oldClient.answered() > 0);
+            Await.until("the master acknowledges", WAIT_MAX, () -> oldClient.answered() > 0);
             ClientThreads.pause(Duration.ofMillis(random.nextInt(1_000))); // any moment between two heartbeats
             var others = new ArrayList<>(cluster.sentinels());
             Collections.shuffle(others, random);
@@ -78,19 +78,19 @@ class CutOffMasterTest {
                 case SUSPENDED -> cluster.pause(master);
             }
             long faultAtNs = System.nanoTime();
-            Await.until("the replica acknowledges", PATIENCE, () -> nextClient.answered() > 100);
+            Await.until("the replica acknowledges", WAIT_MAX, () -> nextClient.answered() > 100);
             int refused = old.refused.get();
             if (fault == Fault.SUSPENDED) {
                 cluster.resume(master);
             }
             network.heal();
-            Await.until("the old master refuses writes", PATIENCE, () -> old.refused.get() > refused);
+            Await.until("the old master refuses writes", WAIT_MAX, () -> old.refused.get() > refused);
             System.out.printf(
                     "%s: the last write of the old master after %d ms, the first of the new one after %d ms%n",
                     fault, (old.lastSentAtNs - faultAtNs) / 1_000_000, (next.firstAtNs - faultAtNs) / 1_000_000);
             assertTrue(old.lastSentAtNs - next.firstAtNs < 0, fault + ": both masters have acknowledged writes");
         }
-        cluster.awaitHealth(PATIENCE);
+        cluster.awaitHealth(WAIT_MAX);
     }
 
     /// The writes of one client. A reply may reach a client late, so the old master is judged by when the request
@@ -121,21 +121,21 @@ class CutOffMasterTest {
             cluster.kill(sentinel);
         }
         var master = cluster.masterOf(0);
-        assertWritesGoOn(master);
+        assertWritesContinue(master);
 
         cluster.kill(cluster.replicasOf(master).getFirst());
         Await.until(
                 "writes are refused",
-                PATIENCE,
+                WAIT_MAX,
                 () -> String.valueOf(Wire.ask(master, "SET", "foo", "lost")).contains("CLUSTERDOWN"));
         assertTrue(String.valueOf(Wire.ask(master, "INFO", "replication")).contains("cut_off:1"));
         assertFalse(String.valueOf(Wire.ask(master, "GET", "foo")).contains("CLUSTERDOWN"), "reads go on");
 
         cluster.restart(cluster.sentinels().getFirst());
-        Await.until("writes are accepted", PATIENCE, () -> "OK".equals(Wire.ask(master, "SET", "foo", "new")));
+        Await.until("writes are accepted", WAIT_MAX, () -> "OK".equals(Wire.ask(master, "SET", "foo", "new")));
     }
 
-    private static void assertWritesGoOn(ClusterServer master) throws IOException {
+    private static void assertWritesContinue(ClusterServer master) throws IOException {
         long beganNs = System.nanoTime();
         try (var wire = new Wire(master)) {
             while (System.nanoTime() - beganNs < LONG_OUTAGE.toNanos()) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 @Needs(CLUSTER)
 @Rotates
 class DrainTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration WAIT_MAX = Duration.ofMinutes(1);
     private static final String MASTER_HANDED_OVER = "Failover before shutdown is complete";
     private static final String LEADER_HANDED_OVER = "Handed the Raft leadership over";
 
@@ -37,8 +37,8 @@ class DrainTest {
             cluster.start();
             var master = cluster.masterOf(0);
             var leader = Await.result("one leader", cluster::sentinelLeader);
-            var leaderEnds = threads.submit(() -> cluster.terminate(leader, PATIENCE));
-            assertEquals(0, cluster.terminate(master, PATIENCE));
+            var leaderEnds = threads.submit(() -> cluster.terminate(leader, WAIT_MAX));
+            assertEquals(0, cluster.terminate(master, WAIT_MAX));
             assertEquals(0, leaderEnds.get());
             assertContains(cluster.log(master), MASTER_HANDED_OVER);
             assertContains(cluster.log(leader), LEADER_HANDED_OVER);
@@ -53,16 +53,16 @@ class DrainTest {
                 create.add(servers.addNode(List.of("--cluster-enabled", "yes")).address());
             }
             servers.start();
-            var outcome = Programs.cli(PATIENCE, create.toArray(String[]::new));
+            var outcome = Programs.cli(WAIT_MAX, create.toArray(String[]::new));
             assertEquals(0, outcome.code(), outcome.output());
 
             var leader = raftLeader(servers);
-            Await.until("the leader is the master", PATIENCE, () -> {
+            Await.until("the leader is the master", WAIT_MAX, () -> {
                 Wire.ask(leader.member(), "CLUSTER", "FAILOVER");
                 return "OK".equals(Wire.ask(leader.member(), "SET", "foo", "bar"));
             });
-            servers.awaitHealthyCluster(PATIENCE);
-            assertEquals(0, leader.terminate(PATIENCE));
+            servers.awaitHealthyCluster(WAIT_MAX);
+            assertEquals(0, leader.terminate(WAIT_MAX));
             assertContains(leader.log(), MASTER_HANDED_OVER);
             assertContains(leader.log(), LEADER_HANDED_OVER);
         }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.TestFactory;
 /// its election. Only the full run has these cases, because a busy machine may miss that limit.
 @Needs({CLUSTER, ROOT})
 class FailingSentinelTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(60);
     private static final long DELAY_MS_MAX = 1_000;
 
     private enum Fault {
@@ -94,13 +94,13 @@ class FailingSentinelTest {
                 case CUT_OFF_FROM_SENTINELS, CUT_OFF_FROM_ALL -> network.heal();
             }
             cluster.restart(master);
-            cluster.awaitHealth(PATIENCE);
+            cluster.awaitHealth(WAIT_MAX);
         }
     }
 
     /// The time from the promotion of a master, which gets the map with it, until all nodes name it.
     private static long delayMs(List<ClusterServer> nodes, ClusterServer master) {
-        Await.until("an election", PATIENCE, () -> names(master, master));
+        Await.until("an election", WAIT_MAX, () -> names(master, master));
         long electedNs = System.nanoTime();
         for (var node : nodes) {
             Await.until(node + " names " + master, Duration.ofSeconds(10), () -> names(node, master));

@@ -1,6 +1,6 @@
 package io.redpoll.chaos.scenario;
 
-import static io.redpoll.chaos.scenario.MigratingShards.PATIENCE;
+import static io.redpoll.chaos.scenario.MigratingShards.WAIT_MAX;
 import static io.redpoll.testing.Need.CLUSTER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -138,7 +138,7 @@ class InterruptedMigrationsTest {
         System.out.println(chosen);
         long beganNs = System.nanoTime();
         var history = new AppendHistory();
-        cluster.awaitHealth(PATIENCE);
+        cluster.awaitHealth(WAIT_MAX);
         long keysBefore = shards.keys();
         try (var writers = new AppendingWriters(cluster.nodes().getFirst(), WRITERS, history)) {
             writers.awaitWrites(WRITES, "before the migration");
@@ -203,7 +203,7 @@ class InterruptedMigrationsTest {
 
     /// On an overloaded machine, a failover may end the migration before the step. The fault then follows at once.
     private void awaitStep(Breakpoint breakpoint, Move move, Case chosen) throws Exception {
-        Await.until(chosen + " reaches its step", PATIENCE, () -> breakpoint.isReached() || hasFailedOver(move));
+        Await.until(chosen + " reaches its step", WAIT_MAX, () -> breakpoint.isReached() || hasFailedOver(move));
         if (!breakpoint.isReached()) {
             System.out.println(chosen + ": a failover came before the step");
         }
@@ -238,7 +238,7 @@ class InterruptedMigrationsTest {
 
     /// Waits until a replica has replaced a master, or until the remaining sentinels have finished the migration.
     private static void awaitTakeover(ClusterServer victim, List<ClusterServer> replicas, Move move) {
-        Await.until("another process takes over from " + victim, PATIENCE, () -> {
+        Await.until("another process takes over from " + victim, WAIT_MAX, () -> {
             for (var replica : replicas) {
                 if (KilledMastersTest.isMaster(replica)) {
                     return true;
@@ -249,12 +249,12 @@ class InterruptedMigrationsTest {
     }
 
     private void awaitEnd(Move move) throws IOException {
-        cluster.awaitHealth(PATIENCE);
+        cluster.awaitHealth(WAIT_MAX);
         if (hasFailedOver(move)) {
             // The source would try in vain for another ten seconds.
             Wire.ask(move.source(), "CLUSTER", "CANCELSLOTMIGRATIONS");
         }
-        Await.until("the migration is over", PATIENCE, move::isOver);
-        cluster.awaitHealth(PATIENCE);
+        Await.until("the migration is over", WAIT_MAX, move::isOver);
+        cluster.awaitHealth(WAIT_MAX);
     }
 }

@@ -30,7 +30,7 @@ class KilledContainersTest {
     private static final int ROUNDS =
             Integer.getInteger("container.rounds", Tier.current().pick(0, 3, 30));
     private static final int WRITERS = 4;
-    private static final int WRITES_A_ROUND = 300;
+    private static final int WRITES_PER_ROUND = 300;
     private static final long LAST_NS = TimeUnit.SECONDS.toNanos(1);
     private static final Duration RECOVERY = Duration.ofMinutes(2);
 
@@ -68,7 +68,7 @@ class KilledContainersTest {
         var outages = new ArrayList<Outage>();
         try (var writers = new AppendingWriters(cluster.nodes().getFirst(), WRITERS, history)) {
             for (int round = 0; round < ROUNDS; round++) {
-                writers.awaitWrites(WRITES_A_ROUND, "in round " + round);
+                writers.awaitWrites(WRITES_PER_ROUND, "in round " + round);
                 var victims = victims(cluster, round, random);
                 long beganNs = 0;
                 for (var together : victims) {

@@ -30,8 +30,8 @@ class KilledMastersTest {
     private static final int ROUNDS = Tier.current().pick(2, 2, 30);
     private static final int MASTERS = 3;
     private static final int WRITERS = 4;
-    private static final int WRITES_A_ROUND = 300;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final int WRITES_PER_ROUND = 300;
+    private static final Duration WAIT_MAX = Duration.ofSeconds(30);
 
     @Test
     void noReplicatedWriteIsLostAndNoEpochHasTwoMasters(ClusterUnderTest cluster) throws Exception {
@@ -41,7 +41,7 @@ class KilledMastersTest {
                 var writers = new AppendingWriters(cluster.nodes().getFirst(), WRITERS, history)) {
             for (int round = 0; round < ROUNDS; round++) {
                 awaitEpochs(watch, MASTERS + round);
-                writers.awaitWrites(WRITES_A_ROUND, "before the kill");
+                writers.awaitWrites(WRITES_PER_ROUND, "before the kill");
                 var masters = cluster.masters();
                 killAndBringBack(cluster, masters.get(random.nextInt(masters.size())), writers);
             }
@@ -65,7 +65,7 @@ class KilledMastersTest {
     private static void awaitEpochs(MasterWatch watch, int count) {
         Await.until(
                 "the watch has seen " + count + " epochs",
-                PATIENCE,
+                WAIT_MAX,
                 () -> watch.seen().count() >= count);
     }
 
@@ -73,10 +73,10 @@ class KilledMastersTest {
             throws Exception {
         var survivor = cluster.replicasOf(victim).getFirst();
         cluster.kill(victim);
-        Await.until(survivor + " to replace " + victim, PATIENCE, () -> isMaster(survivor));
-        writers.awaitWrites(WRITES_A_ROUND, "after the kill of " + victim);
+        Await.until(survivor + " to replace " + victim, WAIT_MAX, () -> isMaster(survivor));
+        writers.awaitWrites(WRITES_PER_ROUND, "after the kill of " + victim);
         cluster.restart(victim);
-        cluster.awaitHealth(PATIENCE);
+        cluster.awaitHealth(WAIT_MAX);
     }
 
     static boolean isMaster(ClusterServer node) throws IOException {

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /// A cluster of two shards that move slots to each other, with keys that never change. The keys are lists, because a
 /// list that is copied twice has each element twice.
 record MigratingShards(ClusterUnderTest cluster) {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
+    static final Duration WAIT_MAX = Duration.ofMinutes(2);
 
     private static final int LISTS = 200;
 
@@ -123,7 +123,7 @@ record MigratingShards(ClusterUnderTest cluster) {
     /// Waits until the masters together have this many keys, and each replica as many as its master. Old copies are
     /// deleted in the background.
     void awaitKeys(long expected) {
-        Await.met(PATIENCE, () -> {
+        Await.met(WAIT_MAX, () -> {
             long keys = keys();
             if (keys != expected) {
                 return keys + " keys instead of " + expected;
@@ -158,11 +158,11 @@ record MigratingShards(ClusterUnderTest cluster) {
         try (var wire = new Wire(master)) {
             for (int i = 0; i < LISTS; i++) {
                 var reply = wire.ask("LRANGE", key(i), "0", "-1");
-                boolean isRight = own.get(Slice.of(key(i)).slot())
+                boolean isAsExpected = own.get(Slice.of(key(i)).slot())
                         ? elements(i).equals(reply)
                         : String.valueOf(reply).matches("(MOVED|ASK) .*");
                 assertTrue(
-                        isRight,
+                        isAsExpected,
                         key(i) + " at " + master + ": " + String.valueOf(reply).replace("x", ""));
             }
         }

@@ -19,7 +19,7 @@ import redis.clients.jedis.RedisClusterClient;
 /// client retries commands that got no reply.
 final class PlainClients implements AutoCloseable {
     private static final int SETS_PER_WRITER = 8;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(30);
 
     private final RedisClusterClient client;
     private final AppendHistory history;
@@ -52,7 +52,7 @@ final class PlainClients implements AutoCloseable {
 
     void awaitWrites(int count) {
         long wanted = history.answered() + count;
-        Await.until(count + " more writes", PATIENCE, () -> history.answered() >= wanted);
+        Await.until(count + " more writes", WAIT_MAX, () -> history.answered() >= wanted);
     }
 
     /// Stops the threads.

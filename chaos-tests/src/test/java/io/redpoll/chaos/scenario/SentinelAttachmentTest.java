@@ -31,11 +31,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(CLUSTER)
 @Rotates
 class SentinelAttachmentTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(4);
+    private static final Duration WAIT_MAX = Duration.ofMinutes(4);
     private static final int WRITES = 100;
 
     private static String cli(String... words) {
-        var outcome = Programs.cli(PATIENCE, words);
+        var outcome = Programs.cli(WAIT_MAX, words);
         assertEquals(0, outcome.code(), outcome.output());
         return outcome.output();
     }
@@ -85,14 +85,14 @@ class SentinelAttachmentTest {
                 .findFirst()
                 .orElseThrow();
         servers.server(victim).kill();
-        Await.until("a replica to replace " + victim, PATIENCE, () -> {
+        Await.until("a replica to replace " + victim, WAIT_MAX, () -> {
             var topology = Topology.parse(String.valueOf(Wire.ask(nodes.getFirst(), "CLUSTER", "NODES")));
             return topology.masters().size() == 3
                     && topology.masters().stream()
                             .noneMatch(entry -> entry.address().equals(victim.address()));
         });
         writers.awaitWrites(WRITES, "after the failover");
-        servers.server(victim).startAndAwait(PATIENCE);
+        servers.server(victim).startAndAwait(WAIT_MAX);
     }
 
     @Test
@@ -105,7 +105,7 @@ class SentinelAttachmentTest {
         var create = new ArrayList<>(List.of("create", "--replicas", "1", "--yes"));
         nodes.forEach(node -> create.add(node.address()));
         cli(create.toArray(String[]::new));
-        Await.until("three nodes run a sentinel", PATIENCE, () -> sentinelsInside(servers, nodes) == 3);
+        Await.until("three nodes run a sentinel", WAIT_MAX, () -> sentinelsInside(servers, nodes) == 3);
 
         var sentinels = List.of(sentinel(servers), sentinel(servers), sentinel(servers));
         for (var sentinel : sentinels) {
@@ -122,7 +122,7 @@ class SentinelAttachmentTest {
             assertTrue(attached.contains("[OK] the cluster has 3 sentinels"), attached);
             assertEquals(before, mastersWithEpochs(nodes), "no failover");
             writers.awaitWrites(WRITES, "with sentinel processes");
-            Await.until("no node runs a sentinel", PATIENCE, () -> sentinelsInside(servers, nodes) == 0);
+            Await.until("no node runs a sentinel", WAIT_MAX, () -> sentinelsInside(servers, nodes) == 0);
             assertTrue(cli("sentinels", "attach", addresses, "--to", seed.address(), "--timeout", "200")
                     .contains("already"));
             killAMaster(servers, nodes, writers);

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 ///
 /// Each fault is repaired before it returns. If the shard can work in spite of a fault, the repair waits until it does.
 record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(60);
     private static final int STALLS = 3;
     private static final int STALL_MS_MAX = 1500;
 
@@ -55,7 +55,7 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
                     cluster.restart(replica);
                 }),
                 new Fault("master stopped", master -> {
-                    cluster.terminate(master, PATIENCE);
+                    cluster.terminate(master, WAIT_MAX);
                     awaitReplacement(master);
                     cluster.restart(master);
                 }),
@@ -67,14 +67,14 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
                     var replica = anyReplica(master);
                     Await.until(
                             replica + " is removed",
-                            PATIENCE,
+                            WAIT_MAX,
                             () -> "OK".equals(Wire.ask(replica, "CLUSTER", "RESET")));
                     workloads.awaitAnswersOf(List.of(master));
                     assertEquals("OK", Wire.ask(master, "CLUSTER", "MEET", replica.host(), "" + replica.port()));
                     var masterId = id(master);
                     Await.until(
                             replica + " is added",
-                            PATIENCE,
+                            WAIT_MAX,
                             () -> "OK".equals(Wire.ask(replica, "CLUSTER", "REPLICATE", masterId)));
                 }),
                 new Fault("master's directory lost", master -> {
@@ -126,7 +126,7 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
                     var id = id(leaving);
                     var minority = List.of(master, leaving);
                     network.partition(List.of(leaving), allExcept(minority));
-                    Await.until(leaving + " is down", PATIENCE, () -> isDown(id, other));
+                    Await.until(leaving + " is down", WAIT_MAX, () -> isDown(id, other));
                     network.partition(minority, allExcept(minority));
                     assertInstanceOf(Wire.Failure.class, Wire.ask(other, "CLUSTER", "FORGET", id));
                     workloads.awaitAnswersOf(List.of(master));
@@ -143,7 +143,7 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
         return List.of(
                 new Fault("master's disk fails", master -> {
                     machines.disk(master).fail();
-                    Await.until(master + " ends by itself", PATIENCE, () -> !cluster.isAlive(master));
+                    Await.until(master + " ends by itself", WAIT_MAX, () -> !cluster.isAlive(master));
                     awaitReplacement(master);
                     machines.disk(master).repair();
                     cluster.restart(master);
@@ -194,13 +194,13 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
 
     /// Waits until the shard can survive the next fault: both replicas have all data on their disks.
     void awaitRecovery() {
-        Await.met(PATIENCE, () -> {
+        Await.met(WAIT_MAX, () -> {
             try (var wire = new Wire(cluster.masterOf(0))) {
                 var replies = Arrays.asList(wire.ask("SET", "recovered", "yes"), wire.ask("WAITAOF", "1", "2", "1000"));
                 return replies.equals(List.of("OK", List.of(1L, 2L))) ? null : "SET and WAITAOF reply " + replies;
             }
         });
-        cluster.awaitHealth(PATIENCE);
+        cluster.awaitHealth(WAIT_MAX);
     }
 
     private List<ClusterServer> replicas(ClusterServer master) {

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 /// Appends, registers, a counter and transfers, all at the same time on one shard.
 final class Workloads implements AutoCloseable {
     private static final int CLIENTS = 4;
-    private static final int ANSWERS_A_STEP = 300;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final int REPLIES_PER_STEP = 300;
+    private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 
     private final AppendHistory appends = new AppendHistory();
     private final RegisterHistory registers = new RegisterHistory();
@@ -46,17 +46,17 @@ final class Workloads implements AutoCloseable {
 
     /// Waits until some of these nodes have answered some hundred more operations. Only a master does that.
     void awaitAnswersOf(List<ClusterServer> nodes) {
-        long wanted = counterClients.answeredBy(nodes) + ANSWERS_A_STEP;
+        long wanted = counterClients.answeredBy(nodes) + REPLIES_PER_STEP;
         Await.until(
-                ANSWERS_A_STEP + " more answers of " + nodes,
-                PATIENCE,
+                REPLIES_PER_STEP + " more answers of " + nodes,
+                WAIT_MAX,
                 () -> counterClients.answeredBy(nodes) >= wanted);
     }
 
     /// Waits until each workload has made progress.
     void awaitAnswersOfEach(String when) {
         var before = counts();
-        Await.met(PATIENCE, () -> {
+        Await.met(WAIT_MAX, () -> {
             var now = counts();
             boolean isProgress = IntStream.range(0, now.size()).allMatch(i -> now.get(i) > before.get(i));
             return isProgress ? null : "answers for each workload " + when + ": from " + before + " to " + now;
@@ -74,7 +74,7 @@ final class Workloads implements AutoCloseable {
         registerClients.stop();
         counterClients.stop();
         transferClients.stop();
-        Await.until("the master answers the last reads", PATIENCE, () -> {
+        Await.until("the master answers the last reads", WAIT_MAX, () -> {
             try (var wire = new Wire(cluster.masterOf(0))) {
                 return counter.read(wire) > 0 && transfers.read(wire) > 0;
             }

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 /// that all clients share.
 final class Client {
     /// The first client's index in the [Network]. The other clients have the following indexes.
-    static final int PLACE = 12;
+    static final int FIRST_NETWORK_INDEX = 12;
 
     private static final double LARGE = 0.1;
 
@@ -24,7 +24,7 @@ final class Client {
 
     /// The probability that a writing client pauses after a command. Without new writes, a former master has the same
     /// data as its replicas, and this special case must be tested, too.
-    private static final double REST = 0.15;
+    private static final double PAUSE_PROBABILITY = 0.15;
 
     private static final double CHANGED = 0.05;
 
@@ -57,7 +57,7 @@ final class Client {
         this.appends = appends;
         this.registers = registers;
         this.number = number;
-        this.place = PLACE + number;
+        this.place = FIRST_NETWORK_INDEX + number;
         this.list = "list-" + number;
         world.after(world.milliseconds(1, 20), this::next);
     }
@@ -162,8 +162,8 @@ final class Client {
                 if (world.happens(CHANGED)) {
                     chooseMachine();
                 }
-                boolean rests = READS[number] < 1 && world.happens(REST);
-                world.after(rests ? world.milliseconds(50, 600) : world.microseconds(500, 15_000), Client.this::next);
+                boolean pauses = READS[number] < 1 && world.happens(PAUSE_PROBABILITY);
+                world.after(pauses ? world.milliseconds(50, 600) : world.microseconds(500, 15_000), Client.this::next);
             }
         }
 

@@ -107,7 +107,7 @@ final class Faults {
             case 7 -> IntStream.range(0, Network.PLACES).forEach(other -> cut(machine.place, other));
             case 8 -> sentinels.forEach(sentinel -> cut(machine.place, sentinel.place()));
             case 9 -> split();
-            case 10 -> network.cut(machine.place, world.random().nextInt(Client.PLACE));
+            case 10 -> network.cut(machine.place, world.random().nextInt(Client.FIRST_NETWORK_INDEX));
             case 11 -> network.loss(world.random().nextDouble() / 2);
             case 12 -> changeSentinel();
             case 13 -> machine.failAfter(world.random().nextInt(1, 10), this::losePowerEverywhere);
@@ -173,7 +173,7 @@ final class Faults {
     /// Partitions the network: two groups of nodes and sentinels cannot reach each other. Clients reach both.
     private void split() {
         long side = world.random().nextLong();
-        for (int one = 0; one < Client.PLACE; one++) {
+        for (int one = 0; one < Client.FIRST_NETWORK_INDEX; one++) {
             for (int other = 0; other < one; other++) {
                 if ((side >> one & 1) != (side >> other & 1)) {
                     cut(one, other);
@@ -198,7 +198,7 @@ final class Faults {
 
     private void cutOff(List<Integer> side) {
         if (!isStopped) {
-            IntStream.range(0, Client.PLACE)
+            IntStream.range(0, Client.FIRST_NETWORK_INDEX)
                     .filter(other -> !side.contains(other))
                     .forEach(other -> side.forEach(place -> cut(place, other)));
         }

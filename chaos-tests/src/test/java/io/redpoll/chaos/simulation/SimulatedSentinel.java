@@ -159,11 +159,11 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
             awaitingSinceNs = world.nowNs();
         }
         var sinceNs = awaitingSinceNs;
-        boolean isAwaitedInVain = sinceNs != null && world.nowNs() - sinceNs > RETURN_NS_MAX;
+        boolean hasWaitTimedOut = sinceNs != null && world.nowNs() - sinceNs > RETURN_NS_MAX;
         if (diagnosis == Diagnosis.HEALTHY) {
             settle(shard);
         }
-        if (diagnosis == Diagnosis.ELECT || diagnosis == Diagnosis.FAIL_OVER || isAwaitedInVain) {
+        if (diagnosis == Diagnosis.ELECT || diagnosis == Diagnosis.FAIL_OVER || hasWaitTimedOut) {
             election =
                     new Election(this, this, EVENTS, world::nowNs, interference.electing(shard), Ballot.Candidacy.OPEN);
             tickRegularly(election);
@@ -295,7 +295,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
         }
         var last = verdict(shard.master()).observation();
         if (last != null && VoterAgreements.isOpen(shard, last.status())) {
-            soonOrLate(() -> call(
+            afterRandomDelay(() -> call(
                     shard.master(),
                     process -> process.agree(shard.agreeRequest()),
                     reply -> commit(shard, interference.agree(reply, shard))));
@@ -303,10 +303,10 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
     }
 
     private void commit(Shard shard, AgreeReply reply) {
-        soonOrLate(() -> cluster.propose(shard.report(reply).build(), outcome -> {}));
+        afterRandomDelay(() -> cluster.propose(shard.report(reply).build(), outcome -> {}));
     }
 
-    private void soonOrLate(Runnable step) {
+    private void afterRandomDelay(Runnable step) {
         world.after(world.happens(LATE) ? world.milliseconds(1, 600) : 0, step);
     }
 

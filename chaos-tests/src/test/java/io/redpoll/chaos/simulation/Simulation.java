@@ -21,7 +21,7 @@ final class Simulation {
     private static final long STEP_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /// After the last fault: how long clients continue, and then how long their last requests may take.
-    private static final long CALM_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long FAULT_FREE_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long RECOVERY_NS_MAX = TimeUnit.SECONDS.toNanos(30);
 
@@ -87,9 +87,9 @@ final class Simulation {
         world.runUntil(world.milliseconds(1_000, 4_000));
         faults.end();
         var violations = new ArrayList<String>();
-        world.runUntil(world.nowNs() + CALM_NS);
+        world.runUntil(world.nowNs() + FAULT_FREE_NS);
         clients.forEach(Client::stop);
-        world.runUntil(world.nowNs() + CALM_NS);
+        world.runUntil(world.nowNs() + FAULT_FREE_NS);
         long deadlineNs = world.nowNs() + RECOVERY_NS_MAX;
         while (!hasRecovered() && world.nowNs() < deadlineNs) {
             world.runUntil(world.nowNs() + STEP_NS);
