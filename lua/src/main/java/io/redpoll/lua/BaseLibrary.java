@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 /// The global functions of every script: those of Lua 5.1, except for access to files, bytecode and the environments of
 /// functions.
 public final class BaseLibrary {
-    private static final HostFunction NEXT = new HostFunction(BaseLibrary::next);
-    private static final HostFunction NEXT_ITEM = new HostFunction(BaseLibrary::nextItem);
     /// What `collectgarbage` returns for "setpause" and "setstepmul". The reference implementation returns the previous
     /// setting.
     private static final double COLLECTOR_SETTING = 200;
@@ -30,7 +28,7 @@ public final class BaseLibrary {
         put(run, globals, "ipairs", BaseLibrary::ipairs);
         put(run, globals, "load", BaseLibrary::load);
         put(run, globals, "loadstring", BaseLibrary::loadString);
-        globals.put(run, "next", NEXT);
+        globals.put(run, "next", TableIterators.NEXT);
         put(run, globals, "pairs", BaseLibrary::pairs);
         put(run, globals, "pcall", BaseLibrary::pcall);
         put(run, globals, "rawequal", BaseLibrary::rawEqual);
@@ -46,7 +44,7 @@ public final class BaseLibrary {
         globals.put(run, "coroutine", CoroutineLibrary.table(run));
     }
 
-    static void put(LuaRun run, LuaTable table, String name, HostFunction.Body body) {
+    private static void put(LuaRun run, LuaTable table, String name, HostFunction.Body body) {
         table.put(run, name, new HostFunction(body));
     }
 
@@ -83,7 +81,7 @@ public final class BaseLibrary {
             throw new LuaError(value);
         }
         call.run().charge(text.length());
-        throw new LuaError(LuaText.concat(LuaString.of(DebugInfo.where(call.coroutine(), level)), text));
+        throw new LuaError(LuaText.concat(LuaString.of(call.coroutine().position(level)), text));
     }
 
     private static void getMetatable(HostCall call) {
@@ -110,72 +108,16 @@ public final class BaseLibrary {
 
     private static void ipairs(HostCall call) {
         var table = call.table(1);
-        call.push(NEXT_ITEM);
+        call.push(TableIterators.NEXT_ITEM);
         call.push(table);
         call.push(0);
     }
 
-    private static void nextItem(HostCall call) {
-        int index = call.int32(2) + 1;
-        var value = call.table(1).get(index);
-        if (value != null) {
-            call.push(index);
-            call.push(value);
-        }
-    }
-
     private static void pairs(HostCall call) {
         var table = call.table(1);
-        call.push(NEXT);
+        call.push(TableIterators.NEXT);
         call.push(table);
         call.push(null);
-    }
-
-    private static void next(HostCall call) {
-        var table = call.table(1);
-        int slot = table.slotOf(call.at(2));
-        if (slot < -1) {
-            throw call.run().error("invalid key to 'next'");
-        }
-        slot = table.nextSlot(slot);
-        if (slot < 0) {
-            call.push(null);
-        } else {
-            call.push(table.keyAt(slot));
-            call.push(table.valueAt(slot));
-        }
-    }
-
-    /// The next iteration of a loop over `pairs` or `ipairs`, without a function call. Reads the control variable from
-    /// the stack, and writes the loop's variables above it. Returns false for any other iterator, or if there is an
-    /// error to raise.
-    static boolean next(HostFunction iterator, LuaTable table, @Nullable Object[] stack, int at, int wanted) {
-        var control = stack[at];
-        Object key;
-        Object value;
-        if (iterator == NEXT) {
-            int slot = table.slotOf(control);
-            if (slot < -1) {
-                return false;
-            }
-            slot = table.nextSlot(slot);
-            key = slot < 0 ? null : table.keyAt(slot);
-            value = slot < 0 ? null : table.valueAt(slot);
-        } else if (iterator == NEXT_ITEM && control instanceof Double index) {
-            int next = index.intValue() + 1;
-            value = table.get(next);
-            key = value == null ? null : Double.valueOf(next);
-        } else {
-            return false;
-        }
-        stack[at + 1] = key;
-        if (wanted > 1) {
-            stack[at + 2] = value;
-        }
-        for (int i = 2; i < wanted; i++) {
-            stack[at + 1 + i] = null;
-        }
-        return true;
     }
 
     private static void rawEqual(HostCall call) {
@@ -231,7 +173,7 @@ public final class BaseLibrary {
         var value = call.any(1);
         var handler = Metamethod.TOSTRING.of(call.run(), value);
         if (handler != null) {
-            call.push(call.call(handler, value));
+            call.push(LuaCalls.callBack(call, handler, value));
         } else if (value instanceof LuaString) {
             call.push(value);
         } else {
@@ -283,7 +225,7 @@ public final class BaseLibrary {
         var run = call.run();
         var text = new ByteArrayOutputStream();
         while (true) {
-            var piece = call.call(reader);
+            var piece = LuaCalls.callBack(call, reader);
             if (piece != null && LuaNumbers.asString(piece) == null) {
                 throw call.error("reader function must return a string");
             }
@@ -301,7 +243,7 @@ public final class BaseLibrary {
         var run = call.run();
         long expectedBytes = LuaCode.bytesToCompile(source);
         run.charge(expectedBytes);
-        LuaCode.MemoryCheck check = (bytes, newBytes) -> {
+        CompilerMemoryCheck check = (bytes, newBytes) -> {
             if (bytes > expectedBytes) {
                 run.hold(bytes - newBytes);
                 run.charge(newBytes);
@@ -309,7 +251,7 @@ public final class BaseLibrary {
             }
         };
         try {
-            call.push(run.load(LuaCode.compile(source, name, run.hostCalls, check)));
+            call.push(LuaCode.compile(source, name, run.hostCalls, check).load(run));
         } catch (LuaSyntaxError error) {
             call.push(null);
             call.push(error.text());

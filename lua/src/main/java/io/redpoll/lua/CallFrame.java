@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /// A call in progress. The object is reused: its fields are valid only while the coroutine's call depth is at least the
 /// depth of this frame.
 final class CallFrame {
-    /// Index of the function in the stack; the results replace it.
+    /// Index of the function in the stack. It stays there until the results replace it.
     int function;
     /// Index of the first register or argument.
     int base;
@@ -17,11 +17,26 @@ final class CallFrame {
     int wanted;
     /// Number of calls that were replaced by tail calls.
     int tailCalls;
-    /// The Lua function that is running; null for a host function.
+    /// The code of the Lua function that is running; null for a host function.
     @Nullable
-    LuaClosure closure;
+    Prototype prototype;
 
     boolean isLua() {
-        return closure != null;
+        return prototype != null;
+    }
+
+    /// `name:line: ` of the current instruction, or an empty text for a host function.
+    String position() {
+        return prototype == null ? "" : DebugInfo.position(prototype, pc - 1);
+    }
+
+    /// The name of the value in a register; null if unknown.
+    DebugInfo.@Nullable Name variableName(int register) {
+        return prototype == null ? null : DebugInfo.variable(prototype, pc - 1, register);
+    }
+
+    /// The name of the function that the current instruction calls; null if unknown.
+    DebugInfo.@Nullable Name calleeName() {
+        return prototype == null ? null : DebugInfo.callee(prototype, pc - 1);
     }
 }

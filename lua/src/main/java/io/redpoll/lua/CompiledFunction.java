@@ -6,6 +6,9 @@ package io.redpoll.lua;
 /// numbers, which are Java variables. So all strings and tables are in the stack, and the [Interpreter] can continue a
 /// call at any time.
 abstract class CompiledFunction {
+    /// See [LuaCode#pauseCompiledFunctions].
+    static volatile boolean isPaused;
+
     /// Continues the innermost call of a coroutine at the current instruction of its frame, which is the first
     /// instruction or the target of a backward jump. Returns RETURNED or YIELDED of [Interpreter], or ENTERED if
     /// the interpreter must continue with the frame.

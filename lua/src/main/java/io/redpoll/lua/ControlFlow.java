@@ -2,6 +2,7 @@ package io.redpoll.lua;
 
 import static io.redpoll.lua.JavaTypes.CD_FRAME;
 import static io.redpoll.lua.JavaTypes.CD_RUN;
+import static io.redpoll.lua.JavaTypes.CD_SUPER;
 import static io.redpoll.lua.RegisterCode.FRAME;
 import static io.redpoll.lua.RegisterCode.RUN;
 import static io.redpoll.lua.RegisterCode.number;
@@ -12,7 +13,6 @@ import static java.lang.constant.ConstantDescs.CD_void;
 import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.Label;
 import java.lang.classfile.instruction.SwitchCase;
-import java.lang.constant.ClassDesc;
 import java.lang.constant.MethodTypeDesc;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -113,8 +113,7 @@ final class ControlFlow {
 
     /// A loop that keeps taking new branches makes the JVM compile its method repeatedly, which takes memory.
     private void repeatUnlessPaused(int next) {
-        b.getstatic(ClassDesc.of(HotFunctions.class.getName()), "isPaused", CD_boolean)
-                .ifeq(labels[next]);
+        b.getstatic(CD_SUPER, "isPaused", CD_boolean).ifeq(labels[next]);
         for (int register = 0; register < prototype.stackSize; register++) {
             if (types.isNumber(next, register) && types.isLive(next, register)) {
                 registers.storeBoxed(register);

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A thread of Lua: a stack of values and the calls in progress on it. It runs on the Java thread that resumes it.
 /// While it is suspended, it uses neither a thread nor Java's stack.
-public final class Coroutine {
+public final class Coroutine extends LuaObject {
     /// The names that `coroutine.status` returns.
     enum Status {
         SUSPENDED,
@@ -29,7 +29,6 @@ public final class Coroutine {
     /// A reference, and the number that it may refer to.
     private static final int SLOT_BYTES = 20;
 
-    private static final int UPVALUE_BYTES = 32;
     private static final int FRAME_BYTES = 56;
 
     /// The run that executes this coroutine; null while it is suspended, because another run may resume it.
@@ -54,8 +53,6 @@ public final class Coroutine {
     /// The coroutine that resumed this one, as long as this one is not suspended; null for the main coroutine of a run.
     @Nullable
     Coroutine resumer;
-    /// The traversal that last counted this coroutine. See [LiveMemory].
-    int visit;
 
     Coroutine(LuaRun run) {
         this.run = run;
@@ -76,6 +73,36 @@ public final class Coroutine {
 
     CallFrame frame() {
         return frames[depth];
+    }
+
+    /// `name:line: ` of the function this many levels above the innermost one, or an empty text if it is not a Lua
+    /// function.
+    String position(int level) {
+        var frame = frameAt(level);
+        return frame == null ? "" : frame.position();
+    }
+
+    /// The frame this many levels above the innermost call. Null if there is no such level, or if its function was
+    /// replaced by a tail call.
+    private @Nullable CallFrame frameAt(int level) {
+        int left = level;
+        int at = depth;
+        for (; left > 0 && at > 0; at--) {
+            left--;
+            var frame = frames[at];
+            if (frame.isLua()) {
+                left -= frame.tailCalls;
+            }
+        }
+        return left == 0 && at > 0 ? frames[at] : null;
+    }
+
+    /// The name by which the innermost function was called; null if unknown.
+    DebugInfo.@Nullable Name calleeName() {
+        if (depth < 2 || (frame().isLua() && frame().tailCalls > 0)) {
+            return null;
+        }
+        return frames[depth - 1].calleeName();
     }
 
     /// Makes room for this many more values on the stack.
@@ -143,7 +170,7 @@ public final class Coroutine {
             }
         }
         var upvalue = new Upvalue(this, index);
-        run().charge(UPVALUE_BYTES);
+        run().charge(Upvalue.OBJECT_BYTES);
         openUpvalues.add(at, upvalue);
         return upvalue;
     }
@@ -161,7 +188,7 @@ public final class Coroutine {
     }
 
     /// Clears the stack above the top and the frames of ended calls, so that their values can be garbage-collected.
-    void clearUnused() {
+    private void clearUnused() {
         int used = Math.max(top, depth > 0 ? frames[depth].top : 0);
         for (int i = 1; i < depth; i++) {
             used = Math.max(used, frames[i].top);
@@ -170,12 +197,30 @@ public final class Coroutine {
             Arrays.fill(stack, used, stack.length, null);
         }
         for (int i = depth + 1; i < frames.length && frames[i] != null; i++) {
-            frames[i].closure = null;
+            frames[i].prototype = null;
         }
     }
 
-    long stackBytes() {
-        long upvalueBytes = (long) openUpvalues.size() * UPVALUE_BYTES;
+    private long stackBytes() {
+        long upvalueBytes = (long) openUpvalues.size() * Upvalue.OBJECT_BYTES;
         return 200 + (long) stack.length * SLOT_BYTES + (long) frames.length * FRAME_BYTES + upvalueBytes;
+    }
+
+    @Override
+    String typeName() {
+        return "thread";
+    }
+
+    @Override
+    void countSize(LiveMemory memory) {
+        memory.addSlots(stackBytes());
+    }
+
+    @Override
+    void countReferences(LiveMemory memory) {
+        clearUnused();
+        for (var value : stack) {
+            memory.reach(value);
+        }
     }
 }

@@ -8,12 +8,12 @@ final class CoroutineLibrary {
 
     static LuaTable table(LuaRun run) {
         var table = new LuaTable(run, 0, 6);
-        BaseLibrary.put(run, table, "create", call -> call.push(create(call)));
-        BaseLibrary.put(run, table, "resume", CoroutineLibrary::resume);
-        BaseLibrary.put(run, table, "running", CoroutineLibrary::running);
-        BaseLibrary.put(run, table, "status", CoroutineLibrary::status);
-        BaseLibrary.put(run, table, "wrap", CoroutineLibrary::wrap);
-        BaseLibrary.put(run, table, "yield", CoroutineLibrary::suspend);
+        table.put(run, "create", new HostFunction(call -> call.push(create(call))));
+        table.put(run, "resume", new HostFunction(CoroutineLibrary::resume));
+        table.put(run, "running", new HostFunction(CoroutineLibrary::running));
+        table.put(run, "status", new HostFunction(CoroutineLibrary::status));
+        table.put(run, "wrap", new HostFunction(CoroutineLibrary::wrap));
+        table.put(run, "yield", new HostFunction(CoroutineLibrary::suspend));
         return table;
     }
 

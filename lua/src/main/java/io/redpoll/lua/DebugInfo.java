@@ -9,7 +9,7 @@ final class DebugInfo {
     static final int LONG_SOURCE_CHARACTERS_MAX = 80;
 
     /// A variable in an error message: `local 'x'`, `field 'y'`.
-    private record Name(String kind, LuaString text) {
+    record Name(String kind, LuaString text) {
         /// Truncated, because the copies in an error message are not charged to the script.
         String excerpt() {
             return latin(text, LuaString.EXCERPT_BYTES_MAX);
@@ -18,43 +18,9 @@ final class DebugInfo {
 
     private DebugInfo() {}
 
-    /// `name:line: ` of the innermost function if it is a Lua function, otherwise an empty text.
-    static String position(Coroutine coroutine) {
-        var frame = coroutine.frame();
-        var closure = frame.closure;
-        return closure == null ? "" : position(closure.prototype, frame.pc - 1);
-    }
-
-    private static String position(Prototype prototype, int pc) {
+    /// `name:line: ` of an instruction.
+    static String position(Prototype prototype, int pc) {
         return shortSource(prototype.source, SOURCE_CHARACTERS_MAX) + ":" + prototype.lines[pc] + ": ";
-    }
-
-    /// `name:line: ` of the function this many levels above the innermost one, or an empty text if it is not a Lua
-    /// function.
-    static String where(Coroutine coroutine, int level) {
-        var frame = frameAt(coroutine, level);
-        var closure = frame == null ? null : frame.closure;
-        return closure == null || frame == null ? "" : position(closure.prototype, frame.pc - 1);
-    }
-
-    /// The frame this many levels above the innermost call. Null if there is no such level, or if its function was
-    /// replaced by a tail call.
-    static @Nullable CallFrame frameAt(Coroutine coroutine, int level) {
-        int left = level;
-        int at = coroutine.depth;
-        for (; left > 0 && at > 0; at--) {
-            left--;
-            var frame = coroutine.frames[at];
-            if (frame.isLua()) {
-                left -= frame.tailCalls;
-            }
-        }
-        return left == 0 && at > 0 ? coroutine.frames[at] : null;
-    }
-
-    static int line(CallFrame frame) {
-        var closure = frame.closure;
-        return closure == null ? -1 : closure.prototype.lines[frame.pc - 1];
     }
 
     /// The name of a chunk in messages: the text after `@` or `=`, otherwise the first line of the source in brackets.
@@ -81,37 +47,6 @@ final class DebugInfo {
         return "[string \"" + text.substring(0, shown) + (isCut || shown < end ? "..." : "") + "\"]";
     }
 
-    /// An error for a value of a wrong type. The register is that of the value, -1 for none.
-    static LuaError typeError(LuaRun run, @Nullable Object value, int register, String operation) {
-        var name = register < 0 ? null : variable(run.current.frame(), register);
-        String type = LuaValues.typeName(value);
-        return error(
-                run,
-                name == null
-                        ? "attempt to " + operation + " a " + type + " value"
-                        : "attempt to " + operation + " " + name.kind + " '" + name.excerpt() + "' (a " + type
-                                + " value)");
-    }
-
-    private static LuaError error(LuaRun run, String latinMessage) {
-        return new LuaError(ofLatin(position(run.current) + latinMessage));
-    }
-
-    static LuaError argumentError(Coroutine coroutine, int number, String message) {
-        var name = callee(coroutine);
-        int shown = number;
-        if (name != null && name.kind.equals("method")) {
-            shown--;
-            if (shown == 0) {
-                return new LuaError(ofLatin(
-                        where(coroutine, 1) + "calling '" + name.excerpt() + "' on bad self (" + message + ")"));
-            }
-        }
-        String text = name == null ? "?" : name.excerpt();
-        return new LuaError(
-                ofLatin(where(coroutine, 1) + "bad argument #" + shown + " to '" + text + "' (" + message + ")"));
-    }
-
     /// Converts bytes to characters one by one, so that a name's bytes are preserved in a message. Ends at a zero byte,
     /// like strings in C.
     static String latin(LuaString text) {
@@ -130,30 +65,17 @@ final class DebugInfo {
         return LuaString.wrap(text.getBytes(java.nio.charset.StandardCharsets.ISO_8859_1));
     }
 
-    /// The name by which the innermost function was called; null if unknown.
-    private static @Nullable Name callee(Coroutine coroutine) {
-        if (coroutine.depth < 2) {
-            return null;
-        }
-        var called = coroutine.frame();
-        var caller = coroutine.frames[coroutine.depth - 1];
-        var closure = caller.closure;
-        if (closure == null || (called.isLua() && called.tailCalls > 0)) {
-            return null;
-        }
-        int instruction = closure.prototype.code[caller.pc - 1];
+    /// The name of the function that the instruction at `pc` calls; null if unknown.
+    static @Nullable Name callee(Prototype prototype, int pc) {
+        int instruction = prototype.code[pc];
         return switch (Op.of(instruction)) {
-            case Op.CALL, Op.TAILCALL, Op.TFORLOOP -> variable(caller, Op.a(instruction));
+            case Op.CALL, Op.TAILCALL, Op.TFORLOOP -> variable(prototype, pc, Op.a(instruction));
             default -> null;
         };
     }
 
-    private static @Nullable Name variable(CallFrame frame, int register) {
-        var closure = frame.closure;
-        return closure == null ? null : variable(closure.prototype, frame.pc - 1, register);
-    }
-
-    private static @Nullable Name variable(Prototype prototype, int pc, int register) {
+    /// The name of the value that a register holds at an instruction; null if unknown.
+    static @Nullable Name variable(Prototype prototype, int pc, int register) {
         var local = prototype.localName(register + 1, pc);
         if (local != null) {
             return new Name("local", local);

@@ -14,6 +14,7 @@ final class FunctionBuilder {
     private static final int STACK_MAX = 250;
     private static final int LIST_FLUSH = 50;
     private static final int GLOBAL = -1;
+    private static final Prototype[] NO_FUNCTIONS = {};
 
     /// A block with its local variables.
     static final class Block {
@@ -106,7 +107,7 @@ final class FunctionBuilder {
                 code.code(),
                 code.lines(),
                 constants.toArray(),
-                functions.toArray(new Prototype[0]),
+                functions.toArray(NO_FUNCTIONS),
                 spans,
                 upvalueNames.toArray(new LuaString[0]));
     }

@@ -46,7 +46,8 @@ final class FunctionCompiler {
     /// compiled loop can be entered at the target of each of its backward jumps.
     ///
     /// @return false if every such loop is too long
-    static boolean compileLoop(Prototype prototype, int start, int end) {
+    static boolean compileLoop(FunctionProfile profile, int start, int end) {
+        var prototype = profile.prototype;
         var types = new RegisterTypes(prototype);
         var loops = new ArrayList<int[]>();
         for (int pc = 0; pc < prototype.code.length; pc = types.after(pc)) {
@@ -61,7 +62,7 @@ final class FunctionCompiler {
             if (compiled != null) {
                 for (int pc = loop[0]; pc <= loop[1]; pc = types.after(pc)) {
                     if (types.isReached(pc) && ControlFlow.backTarget(prototype.code, pc) >= loop[0]) {
-                        prototype.setLoop(ControlFlow.backTarget(prototype.code, pc), compiled);
+                        profile.setLoop(ControlFlow.backTarget(prototype.code, pc), compiled);
                     }
                 }
                 return true;

@@ -4,7 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The call of a host function: its arguments, numbered from 1, and its results. Valid until the function returns.
 ///
-/// Results are pushed in order. If the function throws or pushes none, the caller gets none.
+/// Results are pushed in order. If the function throws or pushes none, the caller gets none. [LuaCalls] lets the
+/// function call back into the script.
 public final class HostCall {
     private final LuaRun run;
     private Coroutine coroutine;
@@ -177,68 +178,29 @@ public final class HostCall {
 
     /// An error with the position of the call: `user_script:1: message`.
     public LuaError error(String message) {
-        return new LuaError(DebugInfo.where(coroutine, 1) + message);
+        return new LuaError(coroutine.position(1) + message);
     }
 
     public LuaError error(LuaString message) {
         run.charge(message.length());
-        return new LuaError(LuaText.concat(LuaString.of(DebugInfo.where(coroutine, 1)), message));
+        return new LuaError(LuaText.concat(LuaString.of(coroutine.position(1)), message));
     }
 
     /// An error such as `bad argument #1 to 'rep' (…)`, with the name by which the script called this function.
     public LuaError argumentError(int number, String message) {
-        return DebugInfo.argumentError(coroutine, number, message);
+        var name = coroutine.calleeName();
+        boolean isMethod = name != null && name.kind().equals("method");
+        int shownNumber = isMethod ? number - 1 : number;
+        String function = name == null ? "?" : name.excerpt();
+        String problem = isMethod && shownNumber == 0
+                ? "calling '" + function + "' on bad self"
+                : "bad argument #" + shownNumber + " to '" + function + "'";
+        return new LuaError(DebugInfo.ofLatin(coroutine.position(1) + problem + " (" + message + ")"));
     }
 
     /// An error such as `… (string expected, got nil)`.
     public LuaError typeError(int number, String expected) {
         String actual = isAbsent(number) ? "no value" : LuaValues.typeName(at(number));
         return argumentError(number, expected + " expected, got " + actual);
-    }
-
-    /// Calls a function, or a value with a `__call` handler, and returns the first result. A coroutine cannot yield
-    /// during this call.
-    public @Nullable Object call(@Nullable Object function) {
-        coroutine.push(function);
-        return called(coroutine.top - 1);
-    }
-
-    public @Nullable Object call(@Nullable Object function, @Nullable Object a) {
-        coroutine.push(function);
-        coroutine.push(a);
-        return called(coroutine.top - 2);
-    }
-
-    public @Nullable Object call(@Nullable Object function, @Nullable Object a, @Nullable Object b) {
-        coroutine.push(function);
-        coroutine.push(a);
-        coroutine.push(b);
-        return called(coroutine.top - 3);
-    }
-
-    public @Nullable Object call(@Nullable Object function, @Nullable Object[] arguments) {
-        int at = coroutine.top;
-        coroutine.reserve(arguments.length + 1);
-        coroutine.push(function);
-        for (var argument : arguments) {
-            coroutine.push(argument);
-        }
-        return called(at);
-    }
-
-    private @Nullable Object called(int at) {
-        Interpreter.call(run, coroutine, at, 1);
-        coroutine.top = at;
-        return coroutine.stack[at];
-    }
-
-    /// The value at a key, using metamethods.
-    public @Nullable Object index(@Nullable Object container, @Nullable Object key) {
-        return Operations.index(run, container, key, -1);
-    }
-
-    /// Whether one value is less than another, using metamethods.
-    public boolean isLess(@Nullable Object a, @Nullable Object b) {
-        return Operations.isLess(run, a, b);
     }
 }

@@ -18,14 +18,9 @@ public final class HostFunction extends LuaFunction {
         void run(HostCall call);
     }
 
-    /// Stands for a Java object of this size among the values that a function keeps.
-    public record KeptBytes(long bytes) {}
-
     final Body body;
     /// Values that the body refers to, so that they count as memory of each run that can call it.
     final @Nullable Object[] kept;
-    /// The traversal that last counted this function. See [LiveMemory].
-    int visit;
 
     /// @param kept values of the script that the body refers to
     public HostFunction(Body body, @Nullable Object... kept) {
@@ -36,5 +31,17 @@ public final class HostFunction extends LuaFunction {
     /// The heap that the function takes, without the values that it keeps.
     public long bytes() {
         return OBJECT_BYTES + 8L * kept.length;
+    }
+
+    @Override
+    void countSize(LiveMemory memory) {
+        memory.add(bytes());
+    }
+
+    @Override
+    void countReferences(LiveMemory memory) {
+        for (var value : kept) {
+            memory.reach(value);
+        }
     }
 }

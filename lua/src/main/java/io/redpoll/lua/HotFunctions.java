@@ -13,6 +13,8 @@ import java.util.function.BooleanSupplier;
 final class HotFunctions {
     private static final int WAITING_MAX = 256;
     private static final long IDLE_SECONDS = 10;
+    /// The most instructions in a function that can be compiled.
+    private static final int COMPILED_LENGTH_MAX = 4_000;
 
     /// The limit for the memory of all compiled classes. It is outside the heap, but the size of the heap follows
     /// the memory of the process.
@@ -24,9 +26,6 @@ final class HotFunctions {
 
     /// See [LuaCode#compileHotFunctionsWhile].
     static volatile BooleanSupplier processHasRoom = () -> true;
-
-    /// See [LuaCode#pauseCompiledFunctions].
-    static volatile boolean isPaused;
 
     private static final ThreadPoolExecutor COMPILER = new ThreadPoolExecutor(
             1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(WAITING_MAX), HotFunctions::thread);
@@ -43,26 +42,44 @@ final class HotFunctions {
 
     /// Compiles a function, or the loop between two of its instructions, on another thread. If the queue is full
     /// or there is no memory, the function's call counter is reset, so that compilation is requested again later.
-    static void compile(Prototype prototype, int start, int end) {
+    static void compileLater(FunctionProfile profile, int start, int end) {
         if (!hasRoom()) {
-            prototype.cool();
+            profile.resetCount();
             return;
         }
-        var queued = new WeakReference<>(prototype); // nobody is charged for a function that only the queue keeps
+        var queued = new WeakReference<>(profile); // nobody is charged for a function that only the queue keeps
         try {
             COMPILER.execute(() -> {
-                var wanted = queued.get();
-                if (wanted != null) {
-                    wanted.compile(start, end);
+                var function = queued.get();
+                if (function != null) {
+                    compile(function, start, end);
                 }
             });
         } catch (RejectedExecutionException _) {
-            prototype.cool();
+            profile.resetCount();
+        }
+    }
+
+    /// Compiles a function or, if it is too long, the loop between two instructions, if there is one.
+    static void compile(FunctionProfile profile, int start, int end) {
+        if (profile.prototype.code.length > COMPILED_LENGTH_MAX) {
+            return;
+        }
+        if (!hasRoom()) {
+            profile.resetCount();
+            return;
+        }
+        if (!profile.isTooLong) {
+            profile.compiled = FunctionCompiler.compile(profile.prototype);
+            profile.isTooLong = profile.compiled == null;
+        }
+        if (profile.isTooLong && (end == 0 || FunctionCompiler.compileLoop(profile, start, end))) {
+            profile.resetCount();
         }
     }
 
     /// Whether another function may be compiled.
-    static boolean hasRoom() {
+    private static boolean hasRoom() {
         return CLASSES_BYTES.get() < CLASSES_BYTES_MAX && processHasRoom.getAsBoolean();
     }
 

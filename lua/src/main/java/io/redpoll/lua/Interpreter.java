@@ -60,32 +60,6 @@ final class Interpreter {
         }
     }
 
-    /// Calls a function from outside a script. After an error, the run's call state is the same as before the call.
-    static @Nullable Object[] callFromOutside(LuaRun run, LuaFunction function, @Nullable Object[] arguments) {
-        var coroutine = run.current;
-        int at = coroutine.top;
-        var protection = new ProtectedCallState(run, at);
-        boolean hasReturned = false;
-        try {
-            coroutine.reserve(arguments.length + 1);
-            coroutine.push(function);
-            for (var argument : arguments) {
-                coroutine.push(argument);
-            }
-            call(run, coroutine, at, ALL_RESULTS);
-            var results = java.util.Arrays.copyOfRange(coroutine.stack, at, coroutine.top);
-            coroutine.top = at;
-            hasReturned = true;
-            return results;
-        } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
-            throw protection.translate(failure);
-        } finally {
-            if (!hasReturned) {
-                protection.restore();
-            }
-        }
-    }
-
     /// Begins a call of the function at the stack index `function`; its arguments are above it. A call of a host
     /// function is complete when this method returns, and so is usually a call of a compiled function.
     static int enter(LuaRun run, Coroutine coroutine, int function, int wanted) {
@@ -96,17 +70,24 @@ final class Interpreter {
     /// Runs the innermost call if its function is compiled.
     private static int start(LuaRun run, Coroutine coroutine) {
         var frame = coroutine.frames[coroutine.depth];
-        var closure = java.util.Objects.requireNonNull(frame.closure);
-        var compiled = closure.prototype.compiled;
+        var closure = closureOf(coroutine, frame);
+        var compiled = closure.profile.compiled;
         if (compiled == null) {
-            closure.prototype.warm(run);
+            closure.profile.countCall(run);
             return ENTERED;
         }
         return mayEnterCompiled(run) ? run(run, coroutine, frame, closure, compiled) : ENTERED;
     }
 
+    /// The Lua function that a frame runs.
+    private static LuaClosure closureOf(Coroutine coroutine, CallFrame frame) {
+        var closure = (LuaClosure) java.util.Objects.requireNonNull(coroutine.stack[frame.function]);
+        assert closure.prototype == frame.prototype;
+        return closure;
+    }
+
     private static boolean mayEnterCompiled(LuaRun run) {
-        return run.compiledDepth < COMPILED_MAX && !HotFunctions.isPaused;
+        return run.compiledDepth < COMPILED_MAX && !CompiledFunction.isPaused;
     }
 
     private static int run(
@@ -131,7 +112,7 @@ final class Interpreter {
         if (!(handler instanceof LuaFunction)) {
             int base = coroutine.frame().base;
             int register = function - base;
-            throw DebugInfo.typeError(
+            throw Operations.typeError(
                     run, callee, register >= 0 && function < coroutine.frame().top ? register : -1, "call");
         }
         coroutine.reserve(1);
@@ -149,7 +130,7 @@ final class Interpreter {
         frame.base = function + 1;
         frame.top = coroutine.top;
         frame.wanted = wanted;
-        frame.closure = null;
+        frame.prototype = null;
         frame.tailCalls = 0;
         var call = run.nextCall();
         call.begin(coroutine, function + 1, coroutine.top - function - 1);
@@ -180,7 +161,7 @@ final class Interpreter {
         frame.base = base;
         frame.pc = 0;
         frame.wanted = wanted;
-        frame.closure = closure;
+        frame.prototype = prototype;
         frame.tailCalls = 0;
         int top = base + prototype.stackSize;
         for (int i = coroutine.top; i < top; i++) {
@@ -256,7 +237,7 @@ final class Interpreter {
         var globals = run.globals();
         while (true) {
             var frame = coroutine.frames[coroutine.depth];
-            var closure = java.util.Objects.requireNonNull(frame.closure);
+            var closure = closureOf(coroutine, frame);
             var prototype = closure.prototype;
             int[] code = prototype.code;
             var constants = prototype.constants;
@@ -403,9 +384,9 @@ final class Interpreter {
                         int at = pc - 1;
                         pc += offset;
                         if (offset < 0) {
-                            var compiled = prototype.compiledAt(pc);
+                            var compiled = closure.profile.compiledAt(pc);
                             if (compiled == null) {
-                                prototype.warm(run, pc, at);
+                                closure.profile.countIteration(run, pc, at);
                             } else if (mayEnterCompiled(run)) {
                                 frame.pc = pc;
                                 if (!goesOn(run, coroutine, frame, floor, compiled)) {
@@ -521,9 +502,9 @@ final class Interpreter {
                             Double boxed = index;
                             stack[a] = boxed;
                             stack[a + 3] = boxed;
-                            var compiled = prototype.compiledAt(pc);
+                            var compiled = closure.profile.compiledAt(pc);
                             if (compiled == null) {
-                                prototype.warm(run, pc, at);
+                                closure.profile.countIteration(run, pc, at);
                             } else if (mayEnterCompiled(run)) {
                                 frame.pc = pc;
                                 if (!goesOn(run, coroutine, frame, floor, compiled)) {
@@ -575,9 +556,8 @@ final class Interpreter {
     /// if there is one. Returns whether the interpreter must continue.
     private static boolean goesOn(
             LuaRun run, Coroutine coroutine, CallFrame frame, int floor, @Nullable CompiledFunction loop) {
-        int outcome = loop == null
-                ? start(run, coroutine)
-                : run(run, coroutine, frame, java.util.Objects.requireNonNull(frame.closure), loop);
+        int outcome =
+                loop == null ? start(run, coroutine) : run(run, coroutine, frame, closureOf(coroutine, frame), loop);
         if (outcome == RETURNED) {
             if (coroutine.depth < floor) {
                 return false;
@@ -617,7 +597,7 @@ final class Interpreter {
         caller.base = callee.base - shift;
         caller.top = callee.top - shift;
         caller.pc = 0;
-        caller.closure = callee.closure;
+        caller.prototype = callee.prototype;
         caller.tailCalls++;
         coroutine.top = caller.top;
         coroutine.depth--;
@@ -630,7 +610,7 @@ final class Interpreter {
         var stack = coroutine.stack;
         if (stack[at] instanceof HostFunction host
                 && stack[at + 1] instanceof LuaTable table
-                && BaseLibrary.next(host, table, stack, at + 2, wanted)) {
+                && TableIterators.tryAdvance(host, table, stack, at + 2, wanted)) {
             return;
         }
         System.arraycopy(stack, at, stack, function, 3);
@@ -655,8 +635,8 @@ final class Interpreter {
     /// Creates the closure for the CLOSURE instruction at `pc`.
     static LuaClosure close(LuaRun run, Coroutine coroutine, LuaClosure outer, int pc, int base) {
         int[] code = outer.prototype.code;
-        var inner = outer.prototype.functions[Op.bx(code[pc])];
-        run.charge(48 + 8L * inner.upvalueNames.length);
+        var inner = outer.profile.functions[Op.bx(code[pc])];
+        run.charge(LuaClosure.bytes(inner.prototype));
         var made = new LuaClosure(inner);
         for (int i = 0; i < made.upvalues.length; i++) {
             int capture = code[pc + 1 + i];
@@ -668,7 +648,7 @@ final class Interpreter {
     }
 
     static void copyVarargs(Coroutine coroutine, CallFrame frame, int at, int wanted) {
-        int first = frame.function + 1 + java.util.Objects.requireNonNull(frame.closure).prototype.parameterCount;
+        int first = frame.function + 1 + java.util.Objects.requireNonNull(frame.prototype).parameterCount;
         int available = frame.base - first;
         int count = wanted;
         if (wanted == ALL_RESULTS) {

@@ -15,7 +15,7 @@ final class Lexer {
 
     private final byte[] source;
     private final String chunk;
-    private final LuaCode.MemoryCheck check;
+    private final CompilerMemoryCheck check;
     private int at;
     /// The next character; END after the last one.
     private int current;
@@ -42,7 +42,7 @@ final class Lexer {
     private LuaString aheadString = LuaString.EMPTY;
     private double aheadNumber;
 
-    Lexer(LuaString source, LuaString name, LuaCode.MemoryCheck check) {
+    Lexer(LuaString source, LuaString name, CompilerMemoryCheck check) {
         this.check = check;
         this.source = source.bytes();
         this.chunk = DebugInfo.shortSource(name, DebugInfo.LONG_SOURCE_CHARACTERS_MAX);

@@ -1,7 +1,6 @@
 package io.redpoll.lua;
 
 import java.util.ArrayDeque;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
@@ -16,39 +15,18 @@ import org.jspecify.annotations.Nullable;
 final class LiveMemory {
     private static final AtomicInteger VISITS = new AtomicInteger();
 
-    private final int visit = VISITS.incrementAndGet();
-    private final ArrayDeque<Object> pending = new ArrayDeque<>();
+    /// The number of this traversal, with which it marks what it has counted.
+    final int visit = VISITS.incrementAndGet();
+
+    private final ArrayDeque<LuaObject> pending = new ArrayDeque<>();
     private final Set<Prototype> prototypes = Collections.newSetFromMap(new IdentityHashMap<>());
     private final long bytesMax;
     private long bytes;
     private long slotBytes;
 
-    private LiveMemory(long bytesMax) {
+    /// @param bytesMax counting stops above this size
+    LiveMemory(long bytesMax) {
         this.bytesMax = bytesMax;
-    }
-
-    static LiveMemory of(LuaRun run) {
-        var count = new LiveMemory(Long.MAX_VALUE);
-        count.pending.add(run.globals());
-        run.kept.forEach(count::reach);
-        for (Coroutine at = run.current; at != null; at = at.resumer) {
-            count.reach(at);
-        }
-        while (!count.pending.isEmpty()) {
-            run.checkpoint();
-            count.visit(count.pending.remove());
-        }
-        return count;
-    }
-
-    /// Like [#of(LuaRun)], for the memory that functions can reach. Stops counting above `bytesMax`.
-    static long of(Collection<LuaFunction> functions, long bytesMax) {
-        var count = new LiveMemory(bytesMax);
-        functions.forEach(count::reach);
-        while (!count.pending.isEmpty()) {
-            count.visit(count.pending.remove());
-        }
-        return count.bytes;
     }
 
     long bytes() {
@@ -60,8 +38,23 @@ final class LiveMemory {
         return slotBytes;
     }
 
-    private void reach(@Nullable Object value) {
-        if (bytes > bytesMax) {
+    boolean isAboveLimit() {
+        return bytes > bytesMax;
+    }
+
+    void add(long moreBytes) {
+        bytes += moreBytes;
+    }
+
+    /// Adds the size of a table or a stack.
+    void addSlots(long moreBytes) {
+        bytes += moreBytes;
+        slotBytes += moreBytes;
+    }
+
+    /// Counts a value, unless it was counted before. Its references are left to [#visitNext()].
+    void reach(@Nullable Object value) {
+        if (isAboveLimit()) {
             return;
         }
         switch (value) {
@@ -71,50 +64,34 @@ final class LiveMemory {
                     bytes += LuaString.OVERHEAD_BYTES + string.length();
                 }
             }
-            case LuaTable table -> {
-                if (table.visit != visit && !table.isReadonly()) {
-                    table.visit = visit;
-                    bytes += table.bytes();
-                    slotBytes += table.bytes();
-                    pending.add(table);
+            case LuaObject object -> {
+                if (object.visit != visit && !object.isShared()) {
+                    object.visit = visit;
+                    pending.add(object);
+                    object.countSize(this);
                 }
             }
-            case LuaClosure closure -> {
-                if (closure.visit != visit) {
-                    closure.visit = visit;
-                    bytes += 48L + 8L * closure.upvalues.length;
-                    pending.add(closure);
-                    reach(closure.prototype);
-                }
-            }
-            case HostFunction function -> {
-                if (function.visit != visit) {
-                    function.visit = visit;
-                    bytes += function.bytes();
-                    pending.add(function);
-                }
-            }
-            case Coroutine coroutine -> {
-                if (coroutine.visit != visit) {
-                    coroutine.visit = visit;
-                    pending.add(coroutine);
-                }
-            }
-            case Upvalue upvalue -> {
-                if (upvalue.visit != visit) {
-                    upvalue.visit = visit;
-                    bytes += 32;
-                    reach(upvalue.get());
-                    reach(upvalue.owner());
-                }
-            }
-            case HostFunction.KeptBytes kept -> bytes += kept.bytes();
+            case KeptBytes kept -> bytes += kept.bytes();
             case null, default -> {}
         }
     }
 
+    /// Counts what an object refers to, even if the object itself is shared.
+    void reachContentOf(LuaObject object) {
+        pending.add(object);
+    }
+
+    boolean hasPending() {
+        return !pending.isEmpty();
+    }
+
+    /// Counts the references of the next object that was reached.
+    void visitNext() {
+        pending.remove().countReferences(this);
+    }
+
     /// Code is shared by closures and by runs; it counts for each run that can call it.
-    private void reach(Prototype prototype) {
+    void reachCode(Prototype prototype) {
         if (!prototypes.add(prototype)) {
             return;
         }
@@ -130,35 +107,7 @@ final class LiveMemory {
             reach(name);
         }
         for (var inner : prototype.functions) {
-            reach(inner);
-        }
-    }
-
-    private void visit(Object object) {
-        switch (object) {
-            case LuaTable table -> {
-                reach(table.metatable);
-                table.forEachReference(this::reach);
-            }
-            case LuaClosure closure -> {
-                for (var upvalue : closure.upvalues) {
-                    reach(upvalue);
-                }
-            }
-            case HostFunction function -> {
-                for (var value : function.kept) {
-                    reach(value);
-                }
-            }
-            case Coroutine coroutine -> {
-                coroutine.clearUnused();
-                bytes += coroutine.stackBytes();
-                slotBytes += coroutine.stackBytes();
-                for (var value : coroutine.stack) {
-                    reach(value);
-                }
-            }
-            default -> {}
+            reachCode(inner);
         }
     }
 }

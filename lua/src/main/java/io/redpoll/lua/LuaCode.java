@@ -2,22 +2,14 @@ package io.redpoll.lua;
 
 import java.util.function.BooleanSupplier;
 /// A compiled Lua program. Immutable, so that runs on any number of threads can share it.
+import org.jspecify.annotations.Nullable;
 
 public final class LuaCode {
-    /// Called at the start of a compilation, and before its memory grows. May throw to end it.
-    @FunctionalInterface
-    public interface MemoryCheck {
-        /// Allows the memory, or throws.
-        ///
-        /// @param bytes the memory that the compiler will have, without the copies of the current token
-        /// @param newBytes the part of it that is not allocated yet
-        void grows(long bytes, long newBytes);
-    }
 
-    final Prototype main;
+    final FunctionProfile main;
 
     private LuaCode(Prototype main) {
-        this.main = main;
+        this.main = new FunctionProfile(main, HotFunctions::compileLater);
     }
 
     /// Compiles a text. Bytecode of the reference implementation is refused like any other invalid text.
@@ -28,23 +20,35 @@ public final class LuaCode {
     }
 
     /// Compiles a text, and lets the caller limit the memory for that.
-    public static LuaCode compile(LuaString source, String name, MemoryCheck check) throws LuaSyntaxError {
+    public static LuaCode compile(LuaString source, String name, CompilerMemoryCheck check) throws LuaSyntaxError {
         return compile(source, LuaString.of(name), 0, check);
     }
 
     /// @param level the nesting depth at which parsing starts; it counts towards the limit on syntax levels
-    static LuaCode compile(LuaString source, LuaString name, int level, MemoryCheck check) throws LuaSyntaxError {
+    static LuaCode compile(LuaString source, LuaString name, int level, CompilerMemoryCheck check)
+            throws LuaSyntaxError {
         return new LuaCode(new Parser(source, name, level, check).chunk());
     }
 
-    /// The heap to set aside for compiling a text. Only unusual code needs more, which a [MemoryCheck] is told.
+    /// Creates the main function of the program for a run.
+    public LuaFunction load(LuaRun run) {
+        run.charge(LuaClosure.bytes(main.prototype));
+        return new LuaClosure(main);
+    }
+
+    /// Loads the program and calls it, like [LuaCalls#call].
+    public @Nullable Object[] execute(LuaRun run, @Nullable Object... arguments) {
+        return LuaCalls.call(run, load(run), arguments);
+    }
+
+    /// The heap to set aside for compiling a text. Unusual code needs more, and asks its [CompilerMemoryCheck].
     public static long bytesToCompile(LuaString source) {
         return 512 + 32L * source.length();
     }
 
     /// The approximate size of the compiled code in bytes, without the content of its strings.
     public long bytes() {
-        return bytes(main);
+        return bytes(main.prototype);
     }
 
     private static long bytes(Prototype function) {
@@ -64,6 +68,6 @@ public final class LuaCode {
     /// Sets whether all functions of the process are interpreted. The JVM compiles a class again whenever it takes a
     /// new branch, and needs more memory for that each time.
     public static void pauseCompiledFunctions(boolean isPaused) {
-        HotFunctions.isPaused = isPaused;
+        CompiledFunction.isPaused = isPaused;
     }
 }

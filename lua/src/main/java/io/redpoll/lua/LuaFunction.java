@@ -1,4 +1,11 @@
 package io.redpoll.lua;
 
-/// A function: written in Lua, or in Java.
-public abstract sealed class LuaFunction permits LuaClosure, HostFunction {}
+/// A function: written in Lua ([LuaClosure]), or in Java ([HostFunction]).
+public abstract class LuaFunction extends LuaObject {
+    LuaFunction() {}
+
+    @Override
+    final String typeName() {
+        return "function";
+    }
+}

@@ -51,7 +51,7 @@ public final class LuaRun {
     long held;
 
     /// See [#keep].
-    List<LuaFunction> kept = List.of();
+    private List<LuaFunction> kept = List.of();
 
     private long keptBytes;
     /// When `memory` exceeds this threshold, the live memory is counted again.
@@ -132,8 +132,8 @@ public final class LuaRun {
         return pendingChange;
     }
 
-    /// Sets a change of state that all runs share. It is applied when [#call] returns or throws a [LuaError], so that
-    /// other runs never see the intermediate states. It is dropped if the run is aborted.
+    /// Sets a change of state that all runs share. It is applied when [LuaCalls#call] returns or throws a
+    /// [LuaError], so that other runs never see the intermediate states. It is dropped if the run is aborted.
     public void setPendingChange(Runnable change) {
         pendingChange = change;
     }
@@ -152,28 +152,7 @@ public final class LuaRun {
         };
     }
 
-    /// Creates a function of this run from compiled code.
-    public LuaFunction load(LuaCode code) {
-        charge(48);
-        return new LuaClosure(code.main);
-    }
-
-    /// Calls a function and returns all its results.
-    ///
-    /// @throws LuaError the script's error, with the position at which it was raised
-    /// @throws LuaStopped when the run was stopped
-    public @Nullable Object[] call(LuaFunction function, @Nullable Object... arguments) {
-        try {
-            var results = Interpreter.callFromOutside(this, function, arguments);
-            applyPendingChange();
-            return results;
-        } catch (LuaError error) {
-            applyPendingChange();
-            throw error;
-        }
-    }
-
-    private void applyPendingChange() {
+    void applyPendingChange() {
         if (pendingChange != null) {
             pendingChange.run();
             pendingChange = null;
@@ -243,7 +222,7 @@ public final class LuaRun {
         long allowedBytes =
                 wasRefused ? Math.clamp(memoryMark - memory + wanted, 0, AFTER_REFUSAL_BYTES) : AFTER_REFUSAL_BYTES;
         calls.subList(callDepth, calls.size()).clear(); // an ended call still refers to its coroutine
-        var count = LiveMemory.of(this);
+        var count = countLiveMemory();
         long live = count.bytes() + held + keptBytes + wanted;
         unreachableBytes += Math.max(0, memory - live);
         memory = live;
@@ -257,6 +236,20 @@ public final class LuaRun {
             throw LuaError.ofMemory();
         }
         memoryMark = nextMark;
+    }
+
+    private LiveMemory countLiveMemory() {
+        var count = new LiveMemory(Long.MAX_VALUE);
+        count.reachContentOf(globals);
+        kept.forEach(count::reach);
+        for (Coroutine coroutine = current; coroutine != null; coroutine = coroutine.resumer) {
+            count.reach(coroutine);
+        }
+        while (count.hasPending()) {
+            checkpoint();
+            count.visitNext();
+        }
+        return count;
     }
 
     private boolean tryResizeQuota(long bytes, long wanted, long slotBytes) {
@@ -310,7 +303,12 @@ public final class LuaRun {
     ///
     /// @param bytesMax counting stops above this size, because it needs memory itself
     public static long memoryOf(Collection<LuaFunction> functions, long bytesMax) {
-        return LiveMemory.of(functions, bytesMax);
+        var count = new LiveMemory(bytesMax);
+        functions.forEach(count::reach);
+        while (count.hasPending()) {
+            count.visitNext();
+        }
+        return count.bytes();
     }
 
     /// Like [#charge(long)], for a string of this many bytes.
@@ -344,7 +342,7 @@ public final class LuaRun {
 
     /// An error with the position of the innermost function, if that is a Lua function.
     LuaError error(String message) {
-        return new LuaError(DebugInfo.position(current) + message);
+        return new LuaError(current.frame().position() + message);
     }
 
     /// Counts a call through Java.

@@ -1,7 +1,6 @@
 package io.redpoll.lua;
 
 import java.util.Arrays;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A table: an array for the keys 1 to n, and a hash table for the others.
@@ -15,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A table belongs to one run, unless it is read-only: then all runs can share it.
 @SuppressWarnings("ReferenceEquality") // identity finds most keys, and marks the empty hash part
-public final class LuaTable {
+public final class LuaTable extends LuaObject {
     private static final int ARRAY_BITS_MAX = 26;
     private static final @Nullable Object[] NO_VALUES = new Object[0];
     private static final @Nullable Object[] NO_NODE = new Object[2];
@@ -44,9 +43,6 @@ public final class LuaTable {
     private boolean isReadonly;
     /// Bits for the metamethods that this table certainly does not have. See [Metamethod].
     int absentMetamethods;
-
-    /// The traversal that last counted this table. See [LiveMemory].
-    int visit;
 
     public LuaTable() {}
 
@@ -465,13 +461,30 @@ public final class LuaTable {
         return (long) arrayCount * ARRAY_SLOT_BYTES + (long) nodeCount * NODE_BYTES;
     }
 
-    /// Visits all keys and values in memory. The key of a removed entry stays there until its node is reused.
-    void forEachReference(Consumer<@Nullable Object> visitor) {
+    @Override
+    String typeName() {
+        return "table";
+    }
+
+    @Override
+    boolean isShared() {
+        return isReadonly;
+    }
+
+    @Override
+    void countSize(LiveMemory memory) {
+        memory.addSlots(bytes());
+    }
+
+    /// The key of a removed entry stays alive until its node is reused.
+    @Override
+    void countReferences(LiveMemory memory) {
+        memory.reach(metatable);
         for (var value : array) {
-            visitor.accept(value);
+            memory.reach(value);
         }
         for (var keyOrValue : nodes) {
-            visitor.accept(keyOrValue);
+            memory.reach(keyOrValue);
         }
     }
 

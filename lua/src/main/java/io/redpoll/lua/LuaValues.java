@@ -18,9 +18,7 @@ public final class LuaValues {
             case Boolean _ -> "boolean";
             case Double _ -> "number";
             case LuaString _ -> "string";
-            case LuaTable _ -> "table";
-            case LuaFunction _ -> "function";
-            case Coroutine _ -> "thread";
+            case LuaObject object -> object.typeName();
             default -> "userdata";
         };
     }

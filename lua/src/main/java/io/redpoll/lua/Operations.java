@@ -28,7 +28,7 @@ final class Operations {
             } else {
                 handler = Metamethod.INDEX.of(run, at);
                 if (handler == null) {
-                    throw DebugInfo.typeError(run, at, i == 0 ? register : NONE, "index");
+                    throw typeError(run, at, i == 0 ? register : NONE, "index");
                 }
             }
             if (handler instanceof LuaFunction) {
@@ -58,7 +58,7 @@ final class Operations {
             } else {
                 handler = Metamethod.NEWINDEX.of(run, at);
                 if (handler == null) {
-                    throw DebugInfo.typeError(run, at, i == 0 ? register : NONE, "index");
+                    throw typeError(run, at, i == 0 ? register : NONE, "index");
                 }
             }
             if (handler instanceof LuaFunction) {
@@ -134,8 +134,8 @@ final class Operations {
             return callHandler(run, handler, a, b);
         }
         throw x == null
-                ? DebugInfo.typeError(run, a, registerA, "perform arithmetic on")
-                : DebugInfo.typeError(run, b, registerB, "perform arithmetic on");
+                ? typeError(run, a, registerA, "perform arithmetic on")
+                : typeError(run, b, registerB, "perform arithmetic on");
     }
 
     private static Metamethod event(int operation) {
@@ -159,7 +159,7 @@ final class Operations {
         }
         var handler = Metamethod.LEN.of(run, value);
         if (handler == null) {
-            throw DebugInfo.typeError(run, value, register, "get length of");
+            throw typeError(run, value, register, "get length of");
         }
         return callHandler(run, handler, value, null);
     }
@@ -255,7 +255,7 @@ final class Operations {
                 }
                 if (handler == null) {
                     boolean isLeftText = isText(left);
-                    throw DebugInfo.typeError(
+                    throw typeError(
                             run, isLeftText ? right : left, (isLeftText ? last : last - 1) - base, "concatenate");
                 }
                 var result = callHandler(run, handler, left, right);
@@ -311,5 +311,14 @@ final class Operations {
             throw run.error("'for' " + what + " must be a number");
         }
         return number;
+    }
+
+    /// An error for a value whose type does not allow an operation.
+    static LuaError typeError(LuaRun run, @Nullable Object value, int register, String operation) {
+        var frame = run.current.frame();
+        var name = register < 0 ? null : frame.variableName(register);
+        String type = "a " + LuaValues.typeName(value) + " value";
+        String operand = name == null ? type : name.kind() + " '" + name.excerpt() + "' (" + type + ")";
+        return new LuaError(DebugInfo.ofLatin(frame.position() + "attempt to " + operation + " " + operand));
     }
 }

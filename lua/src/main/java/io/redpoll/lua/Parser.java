@@ -8,7 +8,7 @@ final class Parser {
     private final StatementParser body;
 
     /// @param level the nesting depth at which parsing starts; it counts towards the limit on syntax levels
-    Parser(LuaString source, LuaString name, int level, LuaCode.MemoryCheck check) {
+    Parser(LuaString source, LuaString name, int level, CompilerMemoryCheck check) {
         this.lexer = new Lexer(source, name, check);
         this.tokens = new TokenChecks(lexer, level);
         this.function = new FunctionBuilder(null, lexer, name, 0);

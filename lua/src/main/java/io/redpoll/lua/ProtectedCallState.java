@@ -38,9 +38,9 @@ final class ProtectedCallState {
         if (!frame.isLua() && at.depth > 0) {
             frame = at.frames[at.depth - 1];
         }
-        var closure = frame.closure;
-        if (closure != null) {
-            error.raisedAt(closure.prototype.source, DebugInfo.line(frame));
+        var prototype = frame.prototype;
+        if (prototype != null) {
+            error.raisedAt(prototype.source, prototype.lines[frame.pc - 1]);
         }
         return error;
     }

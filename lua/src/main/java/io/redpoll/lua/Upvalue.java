@@ -5,12 +5,14 @@ import org.jspecify.annotations.Nullable;
 /// A variable that a closure has captured. While its block is active, the value is in the stack of the coroutine;
 /// afterwards this object holds it.
 final class Upvalue {
+    static final int OBJECT_BYTES = 32;
+
     private @Nullable Coroutine owner;
     private int index;
     private @Nullable Object value;
 
     /// The traversal that last counted this variable. See [LiveMemory].
-    int visit;
+    private int visit;
 
     Upvalue() {}
 
@@ -45,5 +47,15 @@ final class Upvalue {
     void close() {
         value = get();
         owner = null;
+    }
+
+    /// Counts this variable, its value, and the coroutine that it keeps alive while it is open.
+    void countIn(LiveMemory memory) {
+        if (visit != memory.visit && !memory.isAboveLimit()) {
+            visit = memory.visit;
+            memory.add(OBJECT_BYTES);
+            memory.reach(get());
+            memory.reach(owner);
+        }
     }
 }

@@ -12,7 +12,7 @@ class CapturedVariablesTest {
         var code = Scripts.compile(
                 "local t = {} for i = 1, " + tables + " do t[i] = {} end return function() return t end");
         var run = Scripts.run();
-        return List.of((LuaFunction) Objects.requireNonNull(run.call(run.load(code))[0]));
+        return List.of((LuaFunction) Objects.requireNonNull(code.execute(run)[0]));
     }
 
     @Test
@@ -25,7 +25,7 @@ class CapturedVariablesTest {
     void iteratorCountsAsChanged() {
         var run = Scripts.run();
         var code = Scripts.compile("local words = ('a b'):gmatch('%a') return function() return words() end");
-        var function = (LuaFunction) Objects.requireNonNull(run.call(run.load(code))[0]);
+        var function = (LuaFunction) Objects.requireNonNull(code.execute(run)[0]);
 
         assertFalse(new CapturedVariables(List.of(function)).areUnchanged());
     }

@@ -46,7 +46,7 @@ class ChargedResultsTest {
     @Test
     void resultsAndErrorsOfAllLibraryFunctionsAreCharged() {
         var run = new LuaRun(globals, LuaRun.MEMORY_MAX);
-        run.call(run.load(Scripts.compile(ALL_CALLS)), new HostFunction(this::check));
+        Scripts.compile(ALL_CALLS).execute(run, new HostFunction(this::check));
 
         assertTrue(unchargedBytes.keySet().containsAll(List.of("xpcall", "string.gmatch")));
         unchargedBytes.values().removeIf(bytes -> bytes <= 0);
@@ -64,7 +64,8 @@ class ChargedResultsTest {
         var text = "local long, part = ... return long" + " .. part".repeat(100);
         var run = new LuaRun(globals, 1 << 20);
 
-        var results = run.call(pcall, run.load(Scripts.compile(text)), LuaString.wrap(new byte[1 << 20]), part);
+        var results =
+                LuaCalls.call(run, pcall, Scripts.compile(text).load(run), LuaString.wrap(new byte[1 << 20]), part);
 
         assertEquals(LuaString.of("not enough memory"), results[1]);
         return run.allocatedBytes();
@@ -82,7 +83,7 @@ class ChargedResultsTest {
         long after = 0;
         long holderBytes = 0;
         for (int i = 0; i < 3; i++) {
-            var holder = new HostFunction(_ -> {}, run.call(pcall, arguments));
+            var holder = new HostFunction(_ -> {}, LuaCalls.call(run, pcall, arguments));
             kept.add(holder);
             holderBytes += holder.bytes();
             before = after;

@@ -22,7 +22,7 @@ final class EmbeddingTest {
 
         var run = new LuaRun(globals.copy(), LuaRun.MEMORY_MAX);
         run.setStringMetatable(strings);
-        var results = run.call(run.load(code), LuaString.of("world"));
+        var results = code.execute(run, LuaString.of("world"));
 
         assertArrayEquals(new Object[] {LuaString.of("HELLO, WORLD")}, results);
     }
@@ -38,14 +38,14 @@ final class EmbeddingTest {
         globals.replace(LuaString.of("words"), LuaTable.of(run, new Object[] {LuaString.of("a"), LuaString.of("b")}));
 
         assertEquals("a2", Scripts.eval(run, "return words[1] .. #words"));
-        assertThrows(LuaError.class, () -> run.call(run.load(Scripts.compile("words = {}"))));
+        assertThrows(LuaError.class, () -> Scripts.compile("words = {}").execute(run));
     }
 
     @Test
     void anErrorTellsWhereItWasRaised() {
         var run = Scripts.run();
         var code = Scripts.compile("local x\n\nerror({code = 1})");
-        var error = assertThrows(LuaError.class, () -> run.call(run.load(code)));
+        var error = assertThrows(LuaError.class, () -> code.execute(run));
         assertEquals("@user_script", error.source());
         assertEquals(3, error.line());
     }
@@ -53,14 +53,17 @@ final class EmbeddingTest {
     @Test
     void aProtectedCallOfNothingIsAnError() {
         var run = Scripts.run();
-        var error = assertThrows(LuaError.class, () -> run.call(run.load(Scripts.compile("return pcall()"))));
+        var error = assertThrows(
+                LuaError.class, () -> Scripts.compile("return pcall()").execute(run));
         assertEquals("user_script:1: bad argument #1 to 'pcall' (value expected)", error.getMessage());
     }
 
     @Test
     void aRunGoesOnAfterAnError() {
         var run = Scripts.run();
-        assertThrows(LuaError.class, () -> run.call(run.load(Scripts.compile("local t = {} return t.x.y"))));
+        assertThrows(
+                LuaError.class,
+                () -> Scripts.compile("local t = {} return t.x.y").execute(run));
         assertEquals("1", Scripts.eval(run, "return 1"));
     }
 
@@ -74,7 +77,7 @@ final class EmbeddingTest {
             int index = i;
             threads[i] = Thread.ofPlatform().start(() -> {
                 var run = Scripts.run();
-                results[index] = run.call(run.load(code))[0];
+                results[index] = code.execute(run)[0];
             });
         }
         for (var thread : threads) {

@@ -16,8 +16,8 @@ class KeptCoroutineTest {
                 if kept then return coroutine.status(kept) end
                 kept = coroutine.create(function() stop() while true do end end)
                 coroutine.resume(kept)"""), "@test");
-        assertThrows(LuaStopped.class, () -> first.call(first.load(code)));
+        assertThrows(LuaStopped.class, () -> code.execute(first));
         var second = new LuaRun(globals);
-        assertEquals(LuaString.of("dead"), second.call(second.load(code))[0]);
+        assertEquals(LuaString.of("dead"), code.execute(second)[0]);
     }
 }

@@ -202,8 +202,8 @@ final class LuaBoundsTest {
         var run = Scripts.run();
         run.stop();
         var code = Scripts.compile("for i = 1, 2 do end return 1");
-        assertThrows(LuaStopped.class, () -> run.call(run.load(code)));
-        assertThrows(LuaStopped.class, () -> run.call(run.load(code)));
+        assertThrows(LuaStopped.class, () -> code.execute(run));
+        assertThrows(LuaStopped.class, () -> code.execute(run));
     }
 
     @Test
@@ -211,7 +211,7 @@ final class LuaBoundsTest {
         var run = Scripts.run();
         var threads = new Thread[1];
         run.interrupt(() -> threads[0] = Thread.currentThread());
-        run.call(run.load(Scripts.compile("for i = 1, 2 do end")));
+        Scripts.compile("for i = 1, 2 do end").execute(run);
         assertEquals(Thread.currentThread(), threads[0]);
     }
 
@@ -222,7 +222,7 @@ final class LuaBoundsTest {
         var threads = new Thread[1];
         globals.put(LuaRun.forSetUp(), "host", new HostFunction(call -> threads[0] = Thread.currentThread()));
         var run = new LuaRun(globals);
-        run.call(run.load(Scripts.compile("coroutine.wrap(function() host() end)()")));
+        Scripts.compile("coroutine.wrap(function() host() end)()").execute(run);
         assertEquals(Thread.currentThread(), threads[0]);
     }
 
@@ -325,7 +325,7 @@ final class LuaBoundsTest {
         var function = Scripts.compile("return 1").main;
         var charge = HotFunctions.charge(Object.class, HotFunctions.CLASSES_BYTES_MAX);
         try {
-            function.compile(0, 0);
+            HotFunctions.compile(function, 0, 0);
         } finally {
             charge.clean();
         }
@@ -410,7 +410,7 @@ final class LuaBoundsTest {
         });
         var source = "local fail = ... local function body() local x fail(function() return x end) end " + call;
 
-        assertThrows(LuaStopped.class, () -> run.call(run.load(Scripts.compile(source)), fail));
+        assertThrows(LuaStopped.class, () -> Scripts.compile(source).execute(run, fail));
 
         assertNull(kept.getFirst().upvalues[0].owner());
     }
@@ -433,8 +433,10 @@ final class LuaBoundsTest {
         var names = IntStream.range(0, 100).mapToObj(i -> "v" + i).collect(Collectors.joining(","));
         var function = Scripts.compile(
                         "local f," + names + " = nil" + ",1".repeat(100) + " f" + "()".repeat(700) + " return " + names)
-                .main;
-        assertNotNull(FunctionCompiler.compile(Scripts.compile("for i = 1, 9 do end for i = 1, 9 do end").main));
+                .main
+                .prototype;
+        assertNotNull(
+                FunctionCompiler.compile(Scripts.compile("for i = 1, 9 do end for i = 1, 9 do end").main.prototype));
         var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long before = threads.getCurrentThreadAllocatedBytes();
         assertNull(FunctionCompiler.compile(function));
@@ -458,7 +460,7 @@ final class LuaBoundsTest {
         });
 
         try {
-            assertEquals(60.0, run.call(run.load(code), step)[0]);
+            assertEquals(60.0, code.execute(run, step)[0]);
         } finally {
             LuaCode.pauseCompiledFunctions(false);
         }

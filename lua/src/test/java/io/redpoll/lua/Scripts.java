@@ -21,18 +21,19 @@ public final class Scripts {
             return code;
         }
 
-        private void compile(Prototype prototype) {
+        private void compile(FunctionProfile profile) {
+            var prototype = profile.prototype;
             if (this == COMPILED) {
-                prototype.compiled = FunctionCompiler.compile(prototype);
+                profile.compiled = FunctionCompiler.compile(prototype);
             } else if (this == LOOPS_COMPILED) {
                 for (int pc = 0; pc < prototype.code.length; pc++) {
                     int operation = Op.of(prototype.code[pc]);
                     if (operation == Op.FORLOOP || operation == Op.JMP) {
-                        FunctionCompiler.compileLoop(prototype, pc, pc);
+                        FunctionCompiler.compileLoop(profile, pc, pc);
                     }
                 }
             }
-            for (var inner : prototype.functions) {
+            for (var inner : profile.functions) {
                 compile(inner);
             }
         }
@@ -112,7 +113,7 @@ public final class Scripts {
     static LuaString evalBytes(LuaRun run, LuaString source, Form form) {
         try {
             var code = LuaCode.compile(source, "@user_script");
-            var results = run.call(run.load(form.of(code)));
+            var results = form.of(code).execute(run);
             List<LuaString> texts = new ArrayList<>();
             for (var result : results) {
                 texts.add(text(result));

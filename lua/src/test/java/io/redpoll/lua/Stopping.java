@@ -32,7 +32,7 @@ public final class Stopping {
             run.stop();
         });
         var code = Scripts.compile(source);
-        assertThrows(LuaStopped.class, () -> run.call(run.load(code)));
+        assertThrows(LuaStopped.class, () -> code.execute(run));
         stopper.join();
         long ms = TimeUnit.NANOSECONDS.toMillis(bean.getThreadCpuTime(runner) - usedBefore[0]);
         assertTrue(ms < STOP_MS_MAX, "used " + ms + " ms of processor time to stop");

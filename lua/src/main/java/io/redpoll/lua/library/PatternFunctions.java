@@ -2,6 +2,8 @@ package io.redpoll.lua.library;
 
 import io.redpoll.lua.HostCall;
 import io.redpoll.lua.HostFunction;
+import io.redpoll.lua.KeptBytes;
+import io.redpoll.lua.LuaCalls;
 import io.redpoll.lua.LuaFunction;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
@@ -109,7 +111,7 @@ final class PatternFunctions {
         var source = call.string(2);
         var pattern = pattern(call, source, false);
         var matches = new Matches(subject, pattern);
-        var iterator = new HostFunction(matches::next, subject, source, new HostFunction.KeptBytes(pattern.bytes()));
+        var iterator = new HostFunction(matches::next, subject, source, new KeptBytes(pattern.bytes()));
         call.run().charge(iterator.bytes() + pattern.bytes());
         call.push(iterator);
     }
@@ -256,8 +258,8 @@ final class PatternFunctions {
 
         private @Nullable Object computed(int start, int end) {
             return given instanceof LuaTable
-                    ? call.index(given, match.value(0, start, end))
-                    : call.call(given, match.captures(start, end));
+                    ? LuaCalls.index(call, given, match.value(0, start, end))
+                    : LuaCalls.callBack(call, given, match.captures(start, end));
         }
 
         private void addValue(@Nullable Object value) {

@@ -1,6 +1,7 @@
 package io.redpoll.lua.library;
 
 import io.redpoll.lua.HostCall;
+import io.redpoll.lua.LuaCalls;
 import io.redpoll.lua.LuaError;
 import io.redpoll.lua.LuaNumbers;
 import io.redpoll.lua.LuaRun;
@@ -58,7 +59,7 @@ public final class TableLibrary {
         for (int slot = table.nextSlot(-1); slot >= 0; ) {
             var key = table.keyAt(slot);
             call.push(key); // so that its memory counts if the function removes it
-            var result = call.call(function, key, table.valueAt(slot));
+            var result = LuaCalls.callBack(call, function, key, table.valueAt(slot));
             call.pop();
             if (result != null) {
                 call.push(result);
@@ -77,7 +78,7 @@ public final class TableLibrary {
         int count = table.length();
         var function = call.function(2);
         for (int i = 1; i <= count; i++) {
-            var result = call.call(function, Double.valueOf(i), table.get(i));
+            var result = LuaCalls.callBack(call, function, Double.valueOf(i), table.get(i));
             if (result != null) {
                 call.push(result);
                 return;

@@ -1,6 +1,7 @@
 package io.redpoll.lua.library;
 
 import io.redpoll.lua.HostCall;
+import io.redpoll.lua.LuaCalls;
 import io.redpoll.lua.LuaFunction;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
@@ -45,7 +46,8 @@ final class TableSort {
     private boolean isLessByScript(@Nullable Object a, @Nullable Object b) {
         call.push(a);
         call.push(b);
-        boolean isLess = order == null ? call.isLess(a, b) : LuaValues.isTrue(call.call(order, a, b));
+        boolean isLess =
+                order == null ? LuaCalls.isLess(call, a, b) : LuaValues.isTrue(LuaCalls.callBack(call, order, a, b));
         call.pop();
         call.pop();
         return isLess;

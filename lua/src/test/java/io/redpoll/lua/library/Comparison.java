@@ -35,7 +35,7 @@ final class Comparison {
 
     static List<String> here(List<String> programs) {
         var run = Scripts.run(LuaRun.MEMORY_MAX, bytes(programs));
-        var results = run.call(run.load(Scripts.compile(SCRIPT)));
+        var results = Scripts.compile(SCRIPT).execute(run);
         var table = (LuaTable) Objects.requireNonNull(results[0]);
         return IntStream.rangeClosed(1, programs.size())
                 .mapToObj(i -> text((LuaString) Objects.requireNonNull(table.get(i))))

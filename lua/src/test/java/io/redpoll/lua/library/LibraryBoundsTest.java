@@ -95,7 +95,7 @@ final class LibraryBoundsTest {
             })
     void memoryIsBounded(String source) {
         var run = run(MEMORY_MAX);
-        var error = assertThrows(LuaError.class, () -> run.call(run.load(Scripts.compile(source))));
+        var error = assertThrows(LuaError.class, () -> Scripts.compile(source).execute(run));
         assertEquals("not enough memory", error.getMessage().replaceFirst("^.*: ", ""));
     }
 
@@ -109,7 +109,7 @@ final class LibraryBoundsTest {
                 "\\221\\127\\255\\255\\255\\1")) {
             var run = run(1 << 20);
             var source = "return select(2, pcall(cmsgpack.unpack, '" + packed + "'))";
-            var results = run.call(run.load(Scripts.compile(source)));
+            var results = Scripts.compile(source).execute(run);
             assertEquals("Missing bytes in input.", String.valueOf(results[0]));
         }
     }

@@ -2,6 +2,7 @@ package io.redpoll.lua.library;
 
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.redpoll.lua.LuaCalls;
 import io.redpoll.lua.LuaError;
 import io.redpoll.lua.LuaFunction;
 import io.redpoll.lua.LuaNull;
@@ -134,7 +135,7 @@ final class LibraryFuzzTest {
             arguments[i] = value(2);
         }
         try {
-            run.call(functions.get(chosen), arguments);
+            LuaCalls.call(run, functions.get(chosen), arguments);
         } catch (LuaError expected) {
             return;
         } catch (RuntimeException | StackOverflowError | OutOfMemoryError escaped) {

@@ -167,7 +167,7 @@ public final class EvalCommands implements Family {
 
             @Override
             public @Nullable Object[] run(LuaRun run) {
-                return run.call(run.load(script.code));
+                return script.code.execute(run);
             }
         });
     }

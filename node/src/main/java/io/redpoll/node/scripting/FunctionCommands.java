@@ -15,6 +15,7 @@ import static io.redpoll.node.command.Flag.STALE;
 
 import com.google.common.base.Ascii;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.redpoll.lua.LuaCalls;
 import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
@@ -183,7 +184,7 @@ public final class FunctionCommands implements Family {
                 library.memory().countIn(run);
                 var keyTable = LuaTable.of(run, ScriptArguments.strings(call, 3, 3 + keys));
                 var arguments = LuaTable.of(run, ScriptArguments.strings(call, 3 + keys, call.count()));
-                return run.call(function.body(), keyTable, arguments);
+                return LuaCalls.call(run, function.body(), keyTable, arguments);
             }
 
             /// The lock is held until now, because the result may be a table that the library keeps.

@@ -185,7 +185,7 @@ final class LibraryLoader {
         long limitMs = isAccepted ? MIGRATED_LOAD_MS_MAX : LOAD_MS_MAX;
         var end = timer == null ? null : timer.schedule(run::stop, limitMs, TimeUnit.MILLISECONDS);
         try {
-            run.call(run.load(code));
+            code.execute(run);
         } catch (LuaError error) {
             if (accepted.hasRefused()) {
                 throw CommandException.NEEDS_TOO_MUCH;

@@ -1,0 +1,11 @@
+package io.redpoll.lua;
+
+/// Called at the start of a compilation, and before its memory grows. May throw to end it.
+@FunctionalInterface
+public interface CompilerMemoryCheck {
+    /// Allows the memory, or throws.
+    ///
+    /// @param bytes the memory that the compiler will have, without the copies of the current token
+    /// @param newBytes the part of it that is not allocated yet
+    void grows(long bytes, long newBytes);
+}

@@ -1,0 +1,99 @@
+package io.redpoll.lua;
+
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/// Calls from Java into Lua: by the embedding program, and by host functions that call back into their script.
+public final class LuaCalls {
+    private LuaCalls() {}
+
+    /// Calls a function from outside a script, and returns all its results. After an error, the run's call state is
+    /// the same as before the call.
+    ///
+    /// @throws LuaError the script's error, with the position at which it was raised
+    /// @throws LuaStopped if the run was stopped
+    public static @Nullable Object[] call(LuaRun run, LuaFunction function, @Nullable Object... arguments) {
+        try {
+            var results = callProtected(run, function, arguments);
+            run.applyPendingChange();
+            return results;
+        } catch (LuaError error) {
+            run.applyPendingChange();
+            throw error;
+        }
+    }
+
+    private static @Nullable Object[] callProtected(LuaRun run, LuaFunction function, @Nullable Object[] arguments) {
+        var coroutine = run.current;
+        int at = coroutine.top;
+        var protection = new ProtectedCallState(run, at);
+        boolean hasReturned = false;
+        try {
+            coroutine.reserve(arguments.length + 1);
+            coroutine.push(function);
+            for (var argument : arguments) {
+                coroutine.push(argument);
+            }
+            Interpreter.call(run, coroutine, at, Interpreter.ALL_RESULTS);
+            var results = Arrays.copyOfRange(coroutine.stack, at, coroutine.top);
+            coroutine.top = at;
+            hasReturned = true;
+            return results;
+        } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
+            throw protection.translate(failure);
+        } finally {
+            if (!hasReturned) {
+                protection.restore();
+            }
+        }
+    }
+
+    /// Calls a function, or a value with a `__call` handler, from a host function. Returns the first result. A
+    /// coroutine cannot yield during this call.
+    public static @Nullable Object callBack(HostCall caller, @Nullable Object function) {
+        caller.push(function);
+        return callPushed(caller, 0);
+    }
+
+    public static @Nullable Object callBack(HostCall caller, @Nullable Object function, @Nullable Object a) {
+        caller.push(function);
+        caller.push(a);
+        return callPushed(caller, 1);
+    }
+
+    public static @Nullable Object callBack(
+            HostCall caller, @Nullable Object function, @Nullable Object a, @Nullable Object b) {
+        caller.push(function);
+        caller.push(a);
+        caller.push(b);
+        return callPushed(caller, 2);
+    }
+
+    public static @Nullable Object callBack(HostCall caller, @Nullable Object function, @Nullable Object[] arguments) {
+        caller.coroutine().reserve(arguments.length + 1);
+        caller.push(function);
+        for (var argument : arguments) {
+            caller.push(argument);
+        }
+        return callPushed(caller, arguments.length);
+    }
+
+    /// Calls the function that is on top of the stack with its arguments, and removes them.
+    private static @Nullable Object callPushed(HostCall caller, int argumentCount) {
+        var coroutine = caller.coroutine();
+        int at = coroutine.top - argumentCount - 1;
+        Interpreter.call(caller.run(), coroutine, at, 1);
+        coroutine.top = at;
+        return coroutine.stack[at];
+    }
+
+    /// The value at a key, using metamethods.
+    public static @Nullable Object index(HostCall caller, @Nullable Object container, @Nullable Object key) {
+        return Operations.index(caller.run(), container, key, -1);
+    }
+
+    /// Whether one value is less than another, using metamethods.
+    public static boolean isLess(HostCall caller, @Nullable Object a, @Nullable Object b) {
+        return Operations.isLess(caller.run(), a, b);
+    }
+}

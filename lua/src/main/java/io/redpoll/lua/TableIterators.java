@@ -1,0 +1,67 @@
+package io.redpoll.lua;
+
+import org.jspecify.annotations.Nullable;
+
+/// The iterator functions that `pairs` and `ipairs` return. The interpreter runs loops over them without calls.
+final class TableIterators {
+    static final HostFunction NEXT = new HostFunction(TableIterators::next);
+    static final HostFunction NEXT_ITEM = new HostFunction(TableIterators::nextItem);
+
+    private TableIterators() {}
+
+    private static void next(HostCall call) {
+        var table = call.table(1);
+        int slot = table.slotOf(call.at(2));
+        if (slot < -1) {
+            throw call.run().error("invalid key to 'next'");
+        }
+        slot = table.nextSlot(slot);
+        if (slot < 0) {
+            call.push(null);
+        } else {
+            call.push(table.keyAt(slot));
+            call.push(table.valueAt(slot));
+        }
+    }
+
+    private static void nextItem(HostCall call) {
+        int index = call.int32(2) + 1;
+        var value = call.table(1).get(index);
+        if (value != null) {
+            call.push(index);
+            call.push(value);
+        }
+    }
+
+    /// The next iteration of a loop over `pairs` or `ipairs`, without a function call. Reads the control variable from
+    /// the stack, and writes the loop's variables above it. Returns false for any other iterator, or if there is an
+    /// error to raise.
+    static boolean tryAdvance(HostFunction iterator, LuaTable table, @Nullable Object[] stack, int at, int wanted) {
+        var control = stack[at];
+        Object key;
+        Object value;
+        if (iterator == NEXT) {
+            int slot = table.slotOf(control);
+            if (slot < -1) {
+                return false;
+            }
+            slot = table.nextSlot(slot);
+            key = slot < 0 ? null : table.keyAt(slot);
+            value = slot < 0 ? null : table.valueAt(slot);
+        } else if (iterator == NEXT_ITEM && control instanceof Double index) {
+            int next = index.intValue() + 1;
+            value = table.get(next);
+            key = value == null ? null : Double.valueOf(next);
+        } else {
+            return false;
+        }
+        stack[at + 1] = key;
+        if (wanted > 1) {
+            stack[at + 2] = value;
+        }
+        for (int i = 2; i < wanted; i++) {
+            stack[at + 1 + i] = null;
+        }
+        return true;
+    }
+}
