@@ -52,7 +52,7 @@ public final class BaseLibrary {
         if (!LuaValues.isTrue(call.any(1))) {
             var message = call.string(2, LuaString.of("assertion failed!"));
             call.run().charge(3L * message.length()); // the copies made here
-            throw call.error(DebugInfo.ofLatin(DebugInfo.latin(message)));
+            throw call.error(DebugInfo.fromLatin1(DebugInfo.toLatin1(message)));
         }
         call.resultsFrom(call.base());
     }
@@ -207,14 +207,14 @@ public final class BaseLibrary {
         var name = call.string(2, LuaString.of("=(load)"));
         var reader = call.function(1);
         var run = call.run();
-        var protection = new ProtectedCallState(run, call.coroutine().top);
+        var savedState = new ProtectedCallState(run, call.coroutine().top);
         LuaString source;
         try {
             source = read(call, reader);
         } catch (LuaError error) {
-            protection.restore();
+            savedState.restore();
             call.push(null);
-            call.push(run.counted(error).value());
+            call.push(run.chargeError(error).value());
             return;
         }
         compile(call, source, name);
@@ -251,7 +251,7 @@ public final class BaseLibrary {
             }
         };
         try {
-            call.push(LuaCode.compile(source, name, run.hostCalls, check).load(run));
+            call.push(LuaCode.compile(source, name, run.javaCallDepth, check).load(run));
         } catch (LuaSyntaxError error) {
             call.push(null);
             call.push(error.text());
@@ -263,7 +263,7 @@ public final class BaseLibrary {
     public static HostFunction pcallForErrorReplies() {
         var err = LuaString.of("err");
         return new HostFunction(call -> {
-            if (!protect(call) && call.coroutine().stack[call.base()] instanceof LuaTable table) {
+            if (!callProtected(call) && call.coroutine().stack[call.base()] instanceof LuaTable table) {
                 var text = table.get(err);
                 if (LuaNumbers.asString(text) != null) {
                     call.coroutine().top--;
@@ -274,28 +274,28 @@ public final class BaseLibrary {
     }
 
     private static void pcall(HostCall call) {
-        protect(call);
+        callProtected(call);
     }
 
     /// Calls the first argument in protected mode. Returns false after an error, which is then the second result.
-    private static boolean protect(HostCall call) {
+    private static boolean callProtected(HostCall call) {
         call.any(1);
         var run = call.run();
         var coroutine = call.coroutine();
         int at = call.base();
-        var protection = new ProtectedCallState(run, at);
-        boolean isDone = true;
+        var savedState = new ProtectedCallState(run, at);
+        boolean succeeded = true;
         try {
             Interpreter.call(run, coroutine, at, Interpreter.ALL_RESULTS);
         } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
-            var value = protection.translate(failure).value();
-            protection.restore();
+            var value = savedState.translate(failure).value();
+            savedState.restore();
             coroutine.push(value);
-            isDone = false;
+            succeeded = false;
         }
-        coroutine.stack[at - 1] = isDone;
+        coroutine.stack[at - 1] = succeeded;
         call.resultsFrom(at - 1);
-        return isDone;
+        return succeeded;
     }
 
     private static void xpcall(HostCall call) {
@@ -303,34 +303,34 @@ public final class BaseLibrary {
         var run = call.run();
         var coroutine = call.coroutine();
         int at = call.base();
-        var protection = new ProtectedCallState(run, at + 2);
+        var savedState = new ProtectedCallState(run, at + 2);
         coroutine.top = at + 2;
         coroutine.push(call.at(1));
-        boolean isDone = true;
+        boolean succeeded = true;
         try {
             Interpreter.call(run, coroutine, at + 2, Interpreter.ALL_RESULTS);
         } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
-            var value = handled(run, protection.translate(failure), handler);
-            protection.restore();
+            var value = callErrorHandler(run, savedState.translate(failure), handler);
+            savedState.restore();
             coroutine.push(value);
-            isDone = false;
+            succeeded = false;
         }
-        coroutine.stack[at + 1] = isDone;
+        coroutine.stack[at + 1] = succeeded;
         call.resultsFrom(at + 1);
     }
 
     /// Calls the error handler while the call stack of the error still exists. If the handler itself raises an error,
     /// it is called again with that error.
-    private static @Nullable Object handled(LuaRun run, LuaError error, @Nullable Object handler) {
+    private static @Nullable Object callErrorHandler(LuaRun run, LuaError error, @Nullable Object handler) {
         var last = error;
-        while (last.isForHandlers()) {
+        while (last.callsHandler()) {
             if (!(handler instanceof LuaFunction)) {
                 return LuaError.inHandler().value();
             }
             try {
                 return Operations.callHandler(run, handler, last.value());
             } catch (LuaError another) {
-                last = run.counted(another);
+                last = run.chargeError(another);
             } catch (StackOverflowError _) {
                 return LuaError.inHandler().value();
             }

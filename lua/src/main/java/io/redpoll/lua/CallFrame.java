@@ -14,7 +14,7 @@ final class CallFrame {
     /// The instruction after the current one.
     int pc;
     /// How many results the caller wants, -1 for all.
-    int wanted;
+    int wantedResults;
     /// Number of calls that were replaced by tail calls.
     int tailCalls;
     /// The code of the Lua function that is running; null for a host function.

@@ -5,7 +5,8 @@ import java.util.Arrays;
 /// The instructions of one function while it is being compiled, and its jumps to unknown targets.
 ///
 /// Jumps to the same unknown target form a linked list, which uses their offset fields as links. A list is identified
-/// by the index of its first jump. [#lasts] has the index of its last jump, so that joining two lists takes constant
+/// by the index of its first jump. [#lastJumps] has the index of its last jump, so that joining two lists takes
+/// constant
 /// time.
 final class CodeBuffer {
     static final int NO_JUMP = -1;
@@ -15,7 +16,7 @@ final class CodeBuffer {
     private int[] lines = new int[32];
 
     /// For the first jump of each list, the index of the last one.
-    private int[] lasts = new int[32];
+    private int[] lastJumps = new int[32];
 
     private int pc;
     private int lastTarget = -1;
@@ -61,11 +62,11 @@ final class CodeBuffer {
             lexer.charge(4L * Integer.BYTES * pc); // three arrays double, and one exists twice meanwhile
             code = Arrays.copyOf(code, pc * 2);
             lines = Arrays.copyOf(lines, pc * 2);
-            lasts = Arrays.copyOf(lasts, pc * 2);
+            lastJumps = Arrays.copyOf(lastJumps, pc * 2);
         }
         code[pc] = instruction;
         lines[pc] = line;
-        lasts[pc] = pc;
+        lastJumps[pc] = pc;
         return pc++;
     }
 
@@ -85,8 +86,8 @@ final class CodeBuffer {
     int jump() throws LuaSyntaxError {
         int pending = pendingJumps;
         pendingJumps = NO_JUMP;
-        int made = emit(Op.withJump(Op.JMP, NO_JUMP));
-        return join(made, pending);
+        int newJump = emit(Op.withJump(Op.JMP, NO_JUMP));
+        return join(newJump, pending);
     }
 
     int conditionalJump(int operation, int a, int b, int c) throws LuaSyntaxError {
@@ -108,21 +109,21 @@ final class CodeBuffer {
         code[jump] = Op.withJump(code[jump], offset);
     }
 
-    private int following(int jump) {
+    private int nextJump(int jump) {
         int offset = Op.jump(code[jump]);
         return offset == NO_JUMP ? NO_JUMP : jump + 1 + offset;
     }
 
     /// The index of the instruction that controls a jump: the test before the jump if there is one, otherwise the jump
     /// itself.
-    int control(int jump) {
+    int controlInstruction(int jump) {
         return jump >= 1 && Op.isTest(Op.of(code[jump - 1])) ? jump - 1 : jump;
     }
 
     /// Whether any jump in the list produces no value, because its test is not a TESTSET.
     boolean needsValue(int list) {
-        for (int jump = list; jump != NO_JUMP; jump = following(jump)) {
-            if (Op.of(code[control(jump)]) != Op.TESTSET) {
+        for (int jump = list; jump != NO_JUMP; jump = nextJump(jump)) {
+            if (Op.of(code[controlInstruction(jump)]) != Op.TESTSET) {
                 return true;
             }
         }
@@ -130,7 +131,7 @@ final class CodeBuffer {
     }
 
     private boolean patchTest(int jump, int register) {
-        int at = control(jump);
+        int at = controlInstruction(jump);
         int instruction = code[at];
         if (Op.of(instruction) != Op.TESTSET) {
             return false;
@@ -142,18 +143,18 @@ final class CodeBuffer {
     }
 
     void removeValues(int list) {
-        for (int jump = list; jump != NO_JUMP; jump = following(jump)) {
+        for (int jump = list; jump != NO_JUMP; jump = nextJump(jump)) {
             patchTest(jump, Op.NO_REGISTER);
         }
     }
 
     /// Sets the targets of the jumps in a list. Jumps that produce a value store it in `register` and go to
-    /// `withValue`; the others go to `without`.
-    void patchList(int list, int withValue, int register, int without) throws LuaSyntaxError {
+    /// `withValue`; the others go to `withoutValue`.
+    void patchList(int list, int withValue, int register, int withoutValue) throws LuaSyntaxError {
         int jump = list;
         while (jump != NO_JUMP) {
-            int next = following(jump);
-            setTarget(jump, patchTest(jump, register) ? withValue : without);
+            int next = nextJump(jump);
+            setTarget(jump, patchTest(jump, register) ? withValue : withoutValue);
             jump = next;
         }
     }
@@ -179,8 +180,8 @@ final class CodeBuffer {
         if (first == NO_JUMP) {
             return second;
         }
-        setTarget(lasts[first], second);
-        lasts[first] = lasts[second];
+        setTarget(lastJumps[first], second);
+        lastJumps[first] = lastJumps[second];
         return first;
     }
 }

@@ -64,34 +64,34 @@ final class CompiledCodeRuntime {
 
     /// `registers` packs the registers of both operands: B in the high half, C in the low half.
     static @Nullable Object add(LuaRun run, @Nullable Object a, @Nullable Object b, int registers) {
-        return a instanceof Double x && b instanceof Double y ? x + y : slow(run, Op.ADD, a, b, registers);
+        return a instanceof Double x && b instanceof Double y ? x + y : slowArithmetic(run, Op.ADD, a, b, registers);
     }
 
     static @Nullable Object subtract(LuaRun run, @Nullable Object a, @Nullable Object b, int registers) {
-        return a instanceof Double x && b instanceof Double y ? x - y : slow(run, Op.SUB, a, b, registers);
+        return a instanceof Double x && b instanceof Double y ? x - y : slowArithmetic(run, Op.SUB, a, b, registers);
     }
 
     static @Nullable Object multiply(LuaRun run, @Nullable Object a, @Nullable Object b, int registers) {
-        return a instanceof Double x && b instanceof Double y ? x * y : slow(run, Op.MUL, a, b, registers);
+        return a instanceof Double x && b instanceof Double y ? x * y : slowArithmetic(run, Op.MUL, a, b, registers);
     }
 
     static @Nullable Object divide(LuaRun run, @Nullable Object a, @Nullable Object b, int registers) {
-        return a instanceof Double x && b instanceof Double y ? x / y : slow(run, Op.DIV, a, b, registers);
+        return a instanceof Double x && b instanceof Double y ? x / y : slowArithmetic(run, Op.DIV, a, b, registers);
     }
 
     static @Nullable Object modulo(LuaRun run, @Nullable Object a, @Nullable Object b, int registers) {
         return a instanceof Double x && b instanceof Double y
                 ? (Object) Arithmetic.modulo(x, y)
-                : slow(run, Op.MOD, a, b, registers);
+                : slowArithmetic(run, Op.MOD, a, b, registers);
     }
 
     static @Nullable Object power(LuaRun run, @Nullable Object a, @Nullable Object b, int registers) {
         return a instanceof Double x && b instanceof Double y
                 ? (Object) Arithmetic.power(x, y)
-                : slow(run, Op.POW, a, b, registers);
+                : slowArithmetic(run, Op.POW, a, b, registers);
     }
 
-    private static @Nullable Object slow(
+    private static @Nullable Object slowArithmetic(
             LuaRun run, int operation, @Nullable Object a, @Nullable Object b, int registers) {
         return Operations.arithmetic(run, operation, a, b, registers >> 16, (short) registers);
     }

@@ -1,8 +1,8 @@
 package io.redpoll.lua;
 
+import static io.redpoll.lua.JavaTypes.CD_COMPILED_FUNCTION;
 import static io.redpoll.lua.JavaTypes.CD_FRAME;
 import static io.redpoll.lua.JavaTypes.CD_RUN;
-import static io.redpoll.lua.JavaTypes.CD_SUPER;
 import static io.redpoll.lua.RegisterCode.FRAME;
 import static io.redpoll.lua.RegisterCode.RUN;
 import static io.redpoll.lua.RegisterCode.number;
@@ -28,7 +28,7 @@ final class ControlFlow {
     private final int[] code;
     private final RegisterTypes types;
     private final RegisterCode registers;
-    private final CodeBuilder b;
+    private final CodeBuilder bytecode;
     private final Label[] labels;
     /// The first and the last instruction that are translated.
     private final int from;
@@ -41,7 +41,7 @@ final class ControlFlow {
         this.code = prototype.code;
         this.types = types;
         this.registers = registers;
-        this.b = builder;
+        this.bytecode = builder;
         this.from = from;
         this.to = to;
         this.labels = new Label[code.length];
@@ -61,51 +61,51 @@ final class ControlFlow {
     /// hold numbers there into Java variables.
     void enter() {
         var cases = new ArrayList<SwitchCase>();
-        var known = new BitSet();
+        var seenTargets = new BitSet();
         for (int pc = from; pc <= to; pc = types.after(pc)) {
             int target = types.isReached(pc) ? backTarget(code, pc) : NO_TARGET;
-            if (target >= from && !known.get(target)) {
-                known.set(target);
-                cases.add(SwitchCase.of(target, b.newLabel()));
+            if (target >= from && !seenTargets.get(target)) {
+                seenTargets.set(target);
+                cases.add(SwitchCase.of(target, bytecode.newLabel()));
             }
         }
-        var otherwise = b.newLabel();
-        b.aload(FRAME).getfield(CD_FRAME, "pc", CD_int).lookupswitch(otherwise, cases);
-        b.labelBinding(otherwise);
+        var otherwise = bytecode.newLabel();
+        bytecode.aload(FRAME).getfield(CD_FRAME, "pc", CD_int).lookupswitch(otherwise, cases);
+        bytecode.labelBinding(otherwise);
         if (from == 0) {
-            b.goto_(labels[0]);
+            bytecode.goto_(labels[0]);
         } else {
-            b.loadConstant(Interpreter.ENTERED).ireturn();
+            bytecode.loadConstant(Interpreter.ENTERED).ireturn();
         }
         for (var entry : cases) {
             int pc = entry.caseValue();
-            b.labelBinding(entry.target());
+            bytecode.labelBinding(entry.target());
             for (int register = 0; register < prototype.stackSize; register++) {
                 if (types.isNumber(pc, register) && types.isLive(pc, register)) {
                     registers.loadSlot(register);
                     registers.unbox();
-                    b.dstore(number(register));
+                    bytecode.dstore(number(register));
                 }
             }
-            b.goto_(labels[pc]);
+            bytecode.goto_(labels[pc]);
         }
     }
 
     /// Marks the start of an instruction, so that others can jump to it.
     void begin(int pc) {
-        b.labelBinding(labels[pc]);
+        bytecode.labelBinding(labels[pc]);
     }
 
     /// Jumps to another instruction, after converting registers to the form that it expects.
-    void go(int pc, int next) {
+    void jump(int pc, int next) {
         convert(pc, next);
         if (next <= pc) {
-            b.aload(RUN).invokevirtual(CD_RUN, "checkpoint", MethodTypeDesc.of(CD_void));
+            bytecode.aload(RUN).invokevirtual(CD_RUN, "checkpoint", MethodTypeDesc.of(CD_void));
         }
         if (!isInside(next)) {
             exit(next);
         } else if (next > pc) {
-            b.goto_(labels[next]);
+            bytecode.goto_(labels[next]);
         } else {
             repeatUnlessPaused(next);
         }
@@ -113,7 +113,7 @@ final class ControlFlow {
 
     /// A loop that keeps taking new branches makes the JVM compile its method repeatedly, which takes memory.
     private void repeatUnlessPaused(int next) {
-        b.getstatic(CD_SUPER, "isPaused", CD_boolean).ifeq(labels[next]);
+        bytecode.getstatic(CD_COMPILED_FUNCTION, "isPaused", CD_boolean).ifeq(labels[next]);
         for (int register = 0; register < prototype.stackSize; register++) {
             if (types.isNumber(next, register) && types.isLive(next, register)) {
                 registers.storeBoxed(register);
@@ -124,8 +124,8 @@ final class ControlFlow {
 
     /// Stores numbers in the stack, if the next instruction expects them there.
     void convert(int pc, int next) {
-        var out = types.numbersAfter(pc, next);
-        for (int register = out.nextSetBit(0); register >= 0; register = out.nextSetBit(register + 1)) {
+        var numbers = types.numbersAfter(pc, next);
+        for (int register = numbers.nextSetBit(0); register >= 0; register = numbers.nextSetBit(register + 1)) {
             if (types.isLive(next, register) && !(isInside(next) && types.isNumber(next, register))) {
                 registers.storeBoxed(register);
             }
@@ -135,7 +135,7 @@ final class ControlFlow {
     /// Returns to the interpreter; all registers are in the stack.
     void exit(int next) {
         registers.setPc(next - 1);
-        b.loadConstant(Interpreter.ENTERED).ireturn();
+        bytecode.loadConstant(Interpreter.ENTERED).ireturn();
     }
 
     boolean isInside(int pc) {
@@ -145,18 +145,18 @@ final class ControlFlow {
     /// Continues with the next instruction if the boolean on Java's stack is as expected, otherwise with the one after
     /// it.
     void branch(int pc, boolean expected) {
-        var other = b.newLabel();
+        var other = bytecode.newLabel();
         jumpUnless(expected, other);
-        go(pc, pc + 1);
-        b.labelBinding(other);
-        go(pc, pc + 2);
+        jump(pc, pc + 1);
+        bytecode.labelBinding(other);
+        jump(pc, pc + 2);
     }
 
     void jumpUnless(boolean expected, Label target) {
         if (expected) {
-            b.ifeq(target);
+            bytecode.ifeq(target);
         } else {
-            b.ifne(target);
+            bytecode.ifne(target);
         }
     }
 }

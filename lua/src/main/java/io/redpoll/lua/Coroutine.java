@@ -49,7 +49,7 @@ public final class Coroutine extends LuaObject {
     /// Stack index of the first value that the coroutine yielded or returned.
     int resultsAt;
     /// Number of nested calls through Java when the coroutine was resumed. It can yield only at that depth.
-    int hostCallsAtResume;
+    int javaCallDepthAtResume;
     /// The coroutine that resumed this one, as long as this one is not suspended; null for the main coroutine of a run.
     @Nullable
     Coroutine resumer;
@@ -67,7 +67,7 @@ public final class Coroutine extends LuaObject {
         return Objects.requireNonNull(run);
     }
 
-    void belongTo(@Nullable LuaRun owner) {
+    void setRun(@Nullable LuaRun owner) {
         run = owner;
     }
 

@@ -23,7 +23,7 @@ final class CoroutineLibrary {
         }
         var coroutine = new Coroutine(call.run());
         coroutine.push(closure);
-        coroutine.belongTo(null);
+        coroutine.setRun(null);
         return coroutine;
     }
 
@@ -36,8 +36,8 @@ final class CoroutineLibrary {
 
     private static void resume(HostCall call) {
         var coroutine = coroutine(call);
-        boolean isDone = resume(call, coroutine, 2);
-        call.coroutine().stack[call.firstResult() - 1] = isDone;
+        boolean succeeded = resume(call, coroutine, 2);
+        call.coroutine().stack[call.firstResult() - 1] = succeeded;
         call.resultsFrom(call.firstResult() - 1);
     }
 
@@ -56,50 +56,50 @@ final class CoroutineLibrary {
         if (coroutine.top + count > LuaRun.HOST_STACK_MAX) {
             throw call.error("too many arguments to resume");
         }
-        boolean isDone;
-        coroutine.belongTo(call.run());
+        boolean succeeded;
+        coroutine.setRun(call.run());
         try {
             coroutine.reserve(count);
             System.arraycopy(from.stack, argumentsAt, coroutine.stack, coroutine.top, count);
             coroutine.top += count;
-            isDone = run(call.run(), from, coroutine, count);
+            succeeded = run(call.run(), from, coroutine, count);
         } finally {
-            coroutine.belongTo(null);
+            coroutine.setRun(null);
         }
         from.push(null);
         call.resultsFrom(from.top);
-        int first = isDone ? coroutine.resultsAt : coroutine.top - 1;
+        int first = succeeded ? coroutine.resultsAt : coroutine.top - 1;
         int results = coroutine.top - first;
         from.reserve(results);
         System.arraycopy(coroutine.stack, first, from.stack, from.top, results);
         from.top += results;
         coroutine.top = first;
-        return isDone;
+        return succeeded;
     }
 
     /// Runs a coroutine until it yields or ends. Returns false after an error, which is then on top of its stack.
     private static boolean run(LuaRun run, Coroutine from, Coroutine coroutine, int argumentCount) {
-        var protection = new ProtectedCallState(run, from.top);
-        boolean isDone = true;
+        var savedState = new ProtectedCallState(run, from.top);
+        boolean succeeded = true;
         from.status = Coroutine.Status.NORMAL;
         coroutine.status = Coroutine.Status.RUNNING;
         coroutine.resumer = from;
         try {
-            if (run.hostCalls >= LuaRun.HOST_CALLS_MAX) {
+            if (run.javaCallDepth >= LuaRun.JAVA_CALL_DEPTH_MAX) {
                 throw new LuaError("C stack overflow");
             }
-            coroutine.hostCallsAtResume = ++run.hostCalls;
+            coroutine.javaCallDepthAtResume = ++run.javaCallDepth;
             run.current = coroutine;
             Interpreter.resume(run, coroutine, argumentCount);
-            run.hostCalls--;
+            run.javaCallDepth--;
             coroutine.status = coroutine.isYielding ? Coroutine.Status.SUSPENDED : Coroutine.Status.DEAD;
         } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
-            var value = protection.translate(failure).value();
+            var value = savedState.translate(failure).value();
             coroutine.status = Coroutine.Status.DEAD;
             coroutine.unwind(0, 1);
             coroutine.push(value);
-            isDone = false;
-            protection.restore();
+            succeeded = false;
+            savedState.restore();
         } finally {
             if (coroutine.status == Coroutine.Status.RUNNING || coroutine.status == Coroutine.Status.NORMAL) {
                 coroutine.status = Coroutine.Status.DEAD; // the run was stopped, or the host has thrown
@@ -110,12 +110,12 @@ final class CoroutineLibrary {
         }
         run.current = from;
         from.status = Coroutine.Status.RUNNING;
-        return isDone;
+        return succeeded;
     }
 
     private static void suspend(HostCall call) {
         var coroutine = call.coroutine();
-        if (coroutine.resumer == null || call.run().hostCalls > coroutine.hostCallsAtResume) {
+        if (coroutine.resumer == null || call.run().javaCallDepth > coroutine.javaCallDepthAtResume) {
             throw call.run().error("attempt to yield across metamethod/C-call boundary");
         }
         coroutine.isYielding = true;

@@ -1,5 +1,6 @@
 package io.redpoll.lua;
 
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the names of positions, functions and variables for error messages.
@@ -12,7 +13,7 @@ final class DebugInfo {
     record Name(String kind, LuaString text) {
         /// Truncated, because the copies in an error message are not charged to the script.
         String excerpt() {
-            return latin(text, LuaString.EXCERPT_BYTES_MAX);
+            return toLatin1(text, LuaString.EXCERPT_BYTES_MAX);
         }
     }
 
@@ -49,20 +50,20 @@ final class DebugInfo {
 
     /// Converts bytes to characters one by one, so that a name's bytes are preserved in a message. Ends at a zero byte,
     /// like strings in C.
-    static String latin(LuaString text) {
-        return latin(text, text.length());
+    static String toLatin1(LuaString text) {
+        return toLatin1(text, text.length());
     }
 
-    private static String latin(LuaString text, int bytesMax) {
+    private static String toLatin1(LuaString text, int bytesMax) {
         int end = 0;
         while (end < Math.min(text.length(), bytesMax) && text.byteAt(end) != 0) {
             end++;
         }
-        return new String(text.bytes(), 0, end, java.nio.charset.StandardCharsets.ISO_8859_1);
+        return new String(text.bytes(), 0, end, StandardCharsets.ISO_8859_1);
     }
 
-    static LuaString ofLatin(String text) {
-        return LuaString.wrap(text.getBytes(java.nio.charset.StandardCharsets.ISO_8859_1));
+    static LuaString fromLatin1(String text) {
+        return LuaString.wrap(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     /// The name of the function that the instruction at `pc` calls; null if unknown.

@@ -29,17 +29,17 @@ public final class DecimalDigits {
     }
 
     /// Rounds to at most this many digits, at least one.
-    public static DecimalDigits significant(double magnitude, int wanted) {
+    public static DecimalDigits significant(double magnitude, int digitCount) {
         if (magnitude == 0) {
             return new DecimalDigits(new byte[0], 0, 1);
         }
-        if (wanted <= SHORT_DIGITS_MAX) {
-            var direct = direct(magnitude);
-            if (direct.cut(wanted, isWhole(magnitude))) {
-                return direct;
+        if (digitCount <= SHORT_DIGITS_MAX) {
+            var shortest = shortestDigits(magnitude);
+            if (shortest.tryRound(digitCount, isWhole(magnitude))) {
+                return shortest;
             }
         }
-        return of(new BigDecimal(magnitude).round(new MathContext(wanted, RoundingMode.HALF_EVEN)));
+        return of(new BigDecimal(magnitude).round(new MathContext(digitCount, RoundingMode.HALF_EVEN)));
     }
 
     /// Rounds to this many decimal places.
@@ -47,11 +47,11 @@ public final class DecimalDigits {
         if (magnitude == 0) {
             return new DecimalDigits(new byte[0], 0, 1);
         }
-        var direct = direct(magnitude);
-        int wanted = direct.point + places;
+        var shortest = shortestDigits(magnitude);
+        int digitCount = shortest.point + places;
         boolean isWhole = isWhole(magnitude);
-        if ((isWhole || wanted <= SHORT_DIGITS_MAX) && direct.cut(wanted, isWhole)) {
-            return direct;
+        if ((isWhole || digitCount <= SHORT_DIGITS_MAX) && shortest.tryRound(digitCount, isWhole)) {
+            return shortest;
         }
         return of(new BigDecimal(magnitude).setScale(places, RoundingMode.HALF_EVEN));
     }
@@ -69,7 +69,7 @@ public final class DecimalDigits {
     }
 
     /// All digits of a whole number. For other numbers, the shortest digits that parse to the same number.
-    private static DecimalDigits direct(double magnitude) {
+    private static DecimalDigits shortestDigits(double magnitude) {
         String text = isWhole(magnitude) ? Long.toString((long) magnitude) : Double.toString(magnitude);
         byte[] digits = new byte[text.length()];
         int count = 0;
@@ -96,25 +96,25 @@ public final class DecimalDigits {
     }
 
     /// Rounds to this many digits. Returns false if the available digits are not enough to decide how to round.
-    private boolean cut(int wanted, boolean isExact) {
+    private boolean tryRound(int digitCount, boolean isExact) {
         if (!isExact && point < NORMAL_POINT_MIN) {
             return false;
         }
-        if (wanted >= count) {
+        if (digitCount >= count) {
             return true;
         }
-        if (wanted < 0) {
+        if (digitCount < 0) {
             count = 0;
             return true;
         }
-        byte next = digits[wanted];
-        boolean isHalf = next == '5' && wanted + 1 == count;
-        if (isHalf && !isExact) {
+        byte next = digits[digitCount];
+        boolean isTie = next == '5' && digitCount + 1 == count;
+        if (isTie && !isExact) {
             return false;
         }
-        boolean isUp = isHalf ? wanted > 0 && (digits[wanted - 1] & 1) == 1 : next >= '5';
-        count = wanted;
-        if (isUp) {
+        boolean roundsUp = isTie ? digitCount > 0 && (digits[digitCount - 1] & 1) == 1 : next >= '5';
+        count = digitCount;
+        if (roundsUp) {
             increment();
         }
         dropZeros();

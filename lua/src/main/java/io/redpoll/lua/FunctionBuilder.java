@@ -3,6 +3,7 @@ package io.redpoll.lua;
 import io.redpoll.lua.Expression.Kind;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// One function while it is being compiled: its variables, constants and registers, and the code of its expressions in
@@ -18,14 +19,14 @@ final class FunctionBuilder {
 
     /// A block with its local variables.
     static final class Block {
-        final @Nullable Block around;
+        final @Nullable Block enclosing;
         final boolean isLoop;
         final int activeCount;
         int breaks = CodeBuffer.NO_JUMP;
         boolean hasCaptured;
 
-        Block(@Nullable Block around, boolean isLoop, int activeCount) {
-            this.around = around;
+        Block(@Nullable Block enclosing, boolean isLoop, int activeCount) {
+            this.enclosing = enclosing;
             this.isLoop = isLoop;
             this.activeCount = activeCount;
         }
@@ -45,7 +46,7 @@ final class FunctionBuilder {
         }
     }
 
-    final @Nullable FunctionBuilder around;
+    final @Nullable FunctionBuilder enclosing;
     final Lexer lexer;
     final LuaString source;
     final int lineDefined;
@@ -79,8 +80,8 @@ final class FunctionBuilder {
     @Nullable
     Block block;
 
-    FunctionBuilder(@Nullable FunctionBuilder around, Lexer lexer, LuaString source, int lineDefined) {
-        this.around = around;
+    FunctionBuilder(@Nullable FunctionBuilder enclosing, Lexer lexer, LuaString source, int lineDefined) {
+        this.enclosing = enclosing;
         this.lexer = lexer;
         this.source = source;
         this.lineDefined = lineDefined;
@@ -114,7 +115,7 @@ final class FunctionBuilder {
 
     void checkLimit(int value, int limit, String what) throws LuaSyntaxError {
         if (value > limit) {
-            throw lexer.errorOfAll((lineDefined == 0 ? "main function" : "function at line " + lineDefined)
+            throw lexer.errorWithoutToken((lineDefined == 0 ? "main function" : "function at line " + lineDefined)
                     + " has more than " + limit + " " + what);
         }
     }
@@ -142,7 +143,7 @@ final class FunctionBuilder {
 
     /// Starts the debug range of the newest variable at the next instruction, so that error messages name it only from
     /// there on.
-    void startLatestHere() {
+    void startLastLocalHere() {
         active.get(activeCount - 1).from = code.count();
     }
 
@@ -157,8 +158,8 @@ final class FunctionBuilder {
     }
 
     void leaveBlock() throws LuaSyntaxError {
-        var left = java.util.Objects.requireNonNull(block);
-        block = left.around;
+        var left = Objects.requireNonNull(block);
+        block = left.enclosing;
         removeLocals(left.activeCount);
         if (left.hasCaptured) {
             code.emit(Op.abc(Op.CLOSE, left.activeCount, 0, 0));
@@ -178,28 +179,28 @@ final class FunctionBuilder {
                 return true;
             }
         }
-        if (around == null) {
+        if (enclosing == null) {
             return false;
         }
-        var known = outerNames.get(name);
-        if (known == null) {
-            known = around.find(name, result, false)
+        var cached = outerNames.get(name);
+        if (cached == null) {
+            cached = enclosing.find(name, result, false)
                     ? capture(name, new Capture(result.kind == Kind.LOCAL, result.info))
                     : GLOBAL;
             lexer.charge(Lexer.ENTRY_BYTES / 2);
-            outerNames.put(name, known);
+            outerNames.put(name, cached);
         }
-        if (known == GLOBAL) {
+        if (cached == GLOBAL) {
             return false;
         }
-        result.set(Kind.UPVALUE, known);
+        result.set(Kind.UPVALUE, cached);
         return true;
     }
 
     private void markCaptured(int register) {
         var at = block;
         while (at != null && at.activeCount > register) {
-            at = at.around;
+            at = at.enclosing;
         }
         if (at != null) {
             at.hasCaptured = true;
@@ -207,9 +208,9 @@ final class FunctionBuilder {
     }
 
     private int capture(LuaString name, Capture capture) throws LuaSyntaxError {
-        int known = captures.indexOf(capture);
-        if (known >= 0) {
-            return known;
+        int cached = captures.indexOf(capture);
+        if (cached >= 0) {
+            return cached;
         }
         checkLimit(captures.size() + 1, UPVALUES_MAX, "upvalues");
         captures.add(capture);
@@ -220,7 +221,7 @@ final class FunctionBuilder {
     /// Emits the code that creates the closure of a nested function.
     void closure(FunctionBuilder inner, Prototype prototype, Expression result) throws LuaSyntaxError {
         if (functions.size() > Op.BX_MAX) {
-            throw lexer.errorOfAll("constant table overflow");
+            throw lexer.errorWithoutToken("constant table overflow");
         }
         functions.add(prototype);
         result.set(Kind.RELOCATABLE, code.emit(Op.abx(Op.CLOSURE, 0, functions.size() - 1)));
@@ -230,17 +231,17 @@ final class FunctionBuilder {
     }
 
     void nil(int from, int count) throws LuaSyntaxError {
-        int before = code.count() - 1;
+        int previousPc = code.count() - 1;
         if (code.mayMerge()) {
-            if (before < 0) {
+            if (previousPc < 0) {
                 if (from >= activeCount) {
                     return;
                 }
-            } else if (Op.of(code.at(before)) == Op.LOADNIL) {
-                int first = Op.a(code.at(before));
-                int last = Op.b(code.at(before));
+            } else if (Op.of(code.at(previousPc)) == Op.LOADNIL) {
+                int first = Op.a(code.at(previousPc));
+                int last = Op.b(code.at(previousPc));
                 if (first <= from && from <= last + 1) {
-                    code.set(before, Op.withB(code.at(before), Math.max(last, from + count - 1)));
+                    code.set(previousPc, Op.withB(code.at(previousPc), Math.max(last, from + count - 1)));
                     return;
                 }
             }
@@ -293,12 +294,12 @@ final class FunctionBuilder {
 
     private int constant(Object key, @Nullable Object value) throws LuaSyntaxError {
         var index = key instanceof Double ? numberIndex : constantIndex;
-        var known = index.get(key);
-        if (known != null) {
-            return known;
+        var cached = index.get(key);
+        if (cached != null) {
+            return cached;
         }
         if (constants.size() > Op.BX_MAX) {
-            throw lexer.errorOfAll("constant table overflow");
+            throw lexer.errorWithoutToken("constant table overflow");
         }
         lexer.charge(Lexer.ENTRY_BYTES);
         constants.add(value);
@@ -376,7 +377,7 @@ final class FunctionBuilder {
         }
     }
 
-    private int truth(int register, int value, int skip) throws LuaSyntaxError {
+    private int loadBoolean(int register, int value, int skip) throws LuaSyntaxError {
         code.label();
         return code.emit(Op.abc(Op.LOADBOOL, register, value, skip));
     }
@@ -390,10 +391,10 @@ final class FunctionBuilder {
             int setsFalse = CodeBuffer.NO_JUMP;
             int setsTrue = CodeBuffer.NO_JUMP;
             if (code.needsValue(e.whenTrue) || code.needsValue(e.whenFalse)) {
-                int over = e.kind == Kind.JUMP ? CodeBuffer.NO_JUMP : code.jump();
-                setsFalse = truth(register, 0, 1);
-                setsTrue = truth(register, 1, 0);
-                code.patchToHere(over);
+                int skipJump = e.kind == Kind.JUMP ? CodeBuffer.NO_JUMP : code.jump();
+                setsFalse = loadBoolean(register, 0, 1);
+                setsTrue = loadBoolean(register, 1, 0);
+                code.patchToHere(skipJump);
             }
             int end = code.label();
             code.patchList(e.whenFalse, end, register, setsFalse);
@@ -487,7 +488,7 @@ final class FunctionBuilder {
     }
 
     private void invert(Expression e) {
-        int at = code.control(e.info);
+        int at = code.controlInstruction(e.info);
         code.set(at, Op.withA(code.at(at), Op.a(code.at(at)) == 0 ? 1 : 0));
     }
 
@@ -543,9 +544,9 @@ final class FunctionBuilder {
                 relocatable(e, Op.abc(Op.NOT, 0, e.info, 0));
             }
         }
-        int held = e.whenFalse;
+        int formerWhenFalse = e.whenFalse;
         e.whenFalse = e.whenTrue;
-        e.whenTrue = held;
+        e.whenTrue = formerWhenFalse;
         code.removeValues(e.whenFalse);
         code.removeValues(e.whenTrue);
     }

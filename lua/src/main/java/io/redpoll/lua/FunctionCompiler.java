@@ -1,10 +1,10 @@
 package io.redpoll.lua;
 
 import static io.redpoll.lua.JavaTypes.CD_CLOSURE;
+import static io.redpoll.lua.JavaTypes.CD_COMPILED_FUNCTION;
 import static io.redpoll.lua.JavaTypes.CD_COROUTINE;
 import static io.redpoll.lua.JavaTypes.CD_FRAME;
 import static io.redpoll.lua.JavaTypes.CD_RUN;
-import static io.redpoll.lua.JavaTypes.CD_SUPER;
 import static java.lang.constant.ConstantDescs.CD_int;
 
 import java.lang.classfile.Attributes;
@@ -106,14 +106,14 @@ final class FunctionCompiler {
     private static byte @Nullable [] translate(Prototype prototype, RegisterTypes types, int from, int to) {
         try {
             return ClassFile.of().build(ClassDesc.of("io.redpoll.lua.Compiled"), builder -> {
-                builder.withSuperclass(CD_SUPER);
+                builder.withSuperclass(CD_COMPILED_FUNCTION);
                 builder.withFlags(AccessFlag.FINAL, AccessFlag.SUPER);
                 builder.withMethodBody(
                         ConstantDescs.INIT_NAME,
                         ConstantDescs.MTD_void,
                         0,
                         code -> code.aload(0)
-                                .invokespecial(CD_SUPER, ConstantDescs.INIT_NAME, ConstantDescs.MTD_void)
+                                .invokespecial(CD_COMPILED_FUNCTION, ConstantDescs.INIT_NAME, ConstantDescs.MTD_void)
                                 .return_());
                 builder.withMethodBody(
                         "run", MethodTypeDesc.of(CD_int, CD_RUN, CD_COROUTINE, CD_FRAME, CD_CLOSURE), 0, code -> {

@@ -18,8 +18,8 @@ public final class HostCall {
         this.coroutine = run.current;
     }
 
-    void begin(Coroutine on, int argumentsAt, int argumentCount) {
-        coroutine = on;
+    void begin(Coroutine caller, int argumentsAt, int argumentCount) {
+        coroutine = caller;
         base = argumentsAt;
         count = argumentCount;
         firstResult = argumentsAt + argumentCount;
@@ -195,7 +195,7 @@ public final class HostCall {
         String problem = isMethod && shownNumber == 0
                 ? "calling '" + function + "' on bad self"
                 : "bad argument #" + shownNumber + " to '" + function + "'";
-        return new LuaError(DebugInfo.ofLatin(coroutine.position(1) + problem + " (" + message + ")"));
+        return new LuaError(DebugInfo.fromLatin1(coroutine.position(1) + problem + " (" + message + ")"));
     }
 
     /// An error such as `… (string expected, got nil)`.

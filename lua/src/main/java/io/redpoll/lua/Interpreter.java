@@ -1,5 +1,6 @@
 package io.redpoll.lua;
 
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Executes instructions. The calls of Lua functions in progress are frames of a coroutine, not of Java's stack: only
@@ -14,29 +15,29 @@ final class Interpreter {
     static final int YIELDED = 2;
 
     /// How many compiled functions may call one another on Java's stack; further ones are interpreted.
-    private static final int COMPILED_MAX = 150;
+    private static final int COMPILED_DEPTH_MAX = 150;
 
     private Interpreter() {}
 
     /// Calls the function at the stack index `function`, and returns when the call has returned. The arguments are
     /// above the function, up to the top of the stack. The results replace the function and its arguments.
-    static void call(LuaRun run, Coroutine coroutine, int function, int wanted) {
+    static void call(LuaRun run, Coroutine coroutine, int function, int wantedResults) {
         run.checkpoint();
-        run.enterHostCall();
-        int floor = coroutine.depth + 1;
-        if (enter(run, coroutine, function, wanted) == ENTERED) {
-            execute(run, coroutine, floor);
+        run.enterJavaCall();
+        int entryDepth = coroutine.depth + 1;
+        if (enter(run, coroutine, function, wantedResults) == ENTERED) {
+            execute(run, coroutine, entryDepth);
         }
-        run.hostCalls--;
+        run.javaCallDepth--;
     }
 
     /// Called by compiled functions: returns when the call is complete, or when the coroutine yields.
-    static int callFromCompiled(LuaRun run, Coroutine coroutine, int function, int wanted) {
+    static int callFromCompiled(LuaRun run, Coroutine coroutine, int function, int wantedResults) {
         run.checkpoint();
-        int floor = coroutine.depth + 1;
-        int outcome = enter(run, coroutine, function, wanted);
+        int entryDepth = coroutine.depth + 1;
+        int outcome = enter(run, coroutine, function, wantedResults);
         if (outcome == ENTERED) {
-            execute(run, coroutine, floor);
+            execute(run, coroutine, entryDepth);
             return coroutine.isYielding ? YIELDED : RETURNED;
         }
         return outcome;
@@ -62,8 +63,8 @@ final class Interpreter {
 
     /// Begins a call of the function at the stack index `function`; its arguments are above it. A call of a host
     /// function is complete when this method returns, and so is usually a call of a compiled function.
-    static int enter(LuaRun run, Coroutine coroutine, int function, int wanted) {
-        int outcome = prepare(run, coroutine, function, wanted);
+    static int enter(LuaRun run, Coroutine coroutine, int function, int wantedResults) {
+        int outcome = prepare(run, coroutine, function, wantedResults);
         return outcome == ENTERED ? start(run, coroutine) : outcome;
     }
 
@@ -76,21 +77,21 @@ final class Interpreter {
             closure.profile.countCall(run);
             return ENTERED;
         }
-        return mayEnterCompiled(run) ? run(run, coroutine, frame, closure, compiled) : ENTERED;
+        return mayEnterCompiled(run) ? runCompiled(run, coroutine, frame, closure, compiled) : ENTERED;
     }
 
     /// The Lua function that a frame runs.
     private static LuaClosure closureOf(Coroutine coroutine, CallFrame frame) {
-        var closure = (LuaClosure) java.util.Objects.requireNonNull(coroutine.stack[frame.function]);
+        var closure = (LuaClosure) Objects.requireNonNull(coroutine.stack[frame.function]);
         assert closure.prototype == frame.prototype;
         return closure;
     }
 
     private static boolean mayEnterCompiled(LuaRun run) {
-        return run.compiledDepth < COMPILED_MAX && !CompiledFunction.isPaused;
+        return run.compiledDepth < COMPILED_DEPTH_MAX && !CompiledFunction.isPaused;
     }
 
-    private static int run(
+    private static int runCompiled(
             LuaRun run, Coroutine coroutine, CallFrame frame, LuaClosure closure, CompiledFunction compiled) {
         run.compiledDepth++;
         int outcome = compiled.run(run, coroutine, frame, closure);
@@ -99,14 +100,14 @@ final class Interpreter {
     }
 
     /// Like `enter`, but for a Lua function it only sets up the frame and does not start running it.
-    private static int prepare(LuaRun run, Coroutine coroutine, int function, int wanted) {
+    private static int prepare(LuaRun run, Coroutine coroutine, int function, int wantedResults) {
         Object callee = coroutine.stack[function];
         if (callee instanceof LuaClosure closure) {
-            enterLua(coroutine, closure, function, wanted);
+            enterLua(coroutine, closure, function, wantedResults);
             return ENTERED;
         }
         if (callee instanceof HostFunction host) {
-            return runHost(run, coroutine, host, function, wanted);
+            return runHost(run, coroutine, host, function, wantedResults);
         }
         var handler = Metamethod.CALL.of(run, callee);
         if (!(handler instanceof LuaFunction)) {
@@ -120,24 +121,24 @@ final class Interpreter {
         System.arraycopy(stack, function, stack, function + 1, coroutine.top - function);
         coroutine.top++;
         stack[function] = handler;
-        return prepare(run, coroutine, function, wanted);
+        return prepare(run, coroutine, function, wantedResults);
     }
 
-    private static int runHost(LuaRun run, Coroutine coroutine, HostFunction host, int function, int wanted) {
+    private static int runHost(LuaRun run, Coroutine coroutine, HostFunction host, int function, int wantedResults) {
         run.checkpoint();
         var frame = coroutine.pushFrame();
         frame.function = function;
         frame.base = function + 1;
         frame.top = coroutine.top;
-        frame.wanted = wanted;
+        frame.wantedResults = wantedResults;
         frame.prototype = null;
         frame.tailCalls = 0;
-        var call = run.nextCall();
+        var call = run.nextHostCall();
         call.begin(coroutine, function + 1, coroutine.top - function - 1);
-        long held = run.held;
+        long heldBytes = run.heldBytes;
         host.body.run(call);
-        run.held = held;
-        run.callDepth--;
+        run.heldBytes = heldBytes;
+        run.activeHostCalls--;
         if (coroutine.isYielding) {
             return YIELDED;
         }
@@ -145,7 +146,7 @@ final class Interpreter {
         return RETURNED;
     }
 
-    private static void enterLua(Coroutine coroutine, LuaClosure closure, int function, int wanted) {
+    private static void enterLua(Coroutine coroutine, LuaClosure closure, int function, int wantedResults) {
         var prototype = closure.prototype;
         int parameters = prototype.parameterCount;
         int base = function + 1;
@@ -160,7 +161,7 @@ final class Interpreter {
         frame.function = function;
         frame.base = base;
         frame.pc = 0;
-        frame.wanted = wanted;
+        frame.wantedResults = wantedResults;
         frame.prototype = prototype;
         frame.tailCalls = 0;
         int top = base + prototype.stackSize;
@@ -209,8 +210,8 @@ final class Interpreter {
         var stack = coroutine.stack;
         int to = frame.function;
         int from = firstResult;
-        int wanted = frame.wanted;
-        int left = wanted;
+        int wantedResults = frame.wantedResults;
+        int left = wantedResults;
         for (; left != 0 && from < coroutine.top; left--) {
             stack[to++] = stack[from++];
         }
@@ -218,11 +219,11 @@ final class Interpreter {
             stack[to++] = null;
         }
         coroutine.top = to;
-        return wanted == ALL_RESULTS;
+        return wantedResults == ALL_RESULTS;
     }
 
     /// Ends a call from compiled code.
-    static void finish(Coroutine coroutine, CallFrame frame, int firstResult) {
+    static void returnFromCompiled(Coroutine coroutine, CallFrame frame, int firstResult) {
         coroutine.run().checkpoint();
         if (coroutine.hasOpenUpvalues()) {
             coroutine.closeUpvalues(frame.base);
@@ -230,10 +231,10 @@ final class Interpreter {
         leave(coroutine, firstResult);
     }
 
-    /// Executes the innermost function and those that it calls, until the number of calls is below `floor` or the
+    /// Executes the innermost function and those that it calls, until the number of calls is below `entryDepth` or the
     /// coroutine yields.
     @SuppressWarnings("ReferenceEquality") // scripts have only one false
-    static void execute(LuaRun run, Coroutine coroutine, int floor) {
+    static void execute(LuaRun run, Coroutine coroutine, int entryDepth) {
         var globals = run.globals();
         while (true) {
             var frame = coroutine.frames[coroutine.depth];
@@ -265,7 +266,7 @@ final class Interpreter {
                     }
                     case Op.GETUPVAL -> stack[a] = closure.upvalues[i >>> 23].get();
                     case Op.GETGLOBAL -> {
-                        var key = (LuaString) java.util.Objects.requireNonNull(constants[i >>> 14]);
+                        var key = (LuaString) Objects.requireNonNull(constants[i >>> 14]);
                         var value = globals.get(key);
                         if (value == null && globals.metatable != null) {
                             frame.pc = pc;
@@ -389,7 +390,7 @@ final class Interpreter {
                                 closure.profile.countIteration(run, pc, at);
                             } else if (mayEnterCompiled(run)) {
                                 frame.pc = pc;
-                                if (!goesOn(run, coroutine, frame, floor, compiled)) {
+                                if (!continueCompiled(run, coroutine, frame, entryDepth, compiled)) {
                                     return;
                                 }
                                 break inFunction;
@@ -443,15 +444,15 @@ final class Interpreter {
                             coroutine.top = a + count;
                         }
                         frame.pc = pc;
-                        int wanted = (i >>> 14 & 0x1ff) - 1;
-                        int outcome = enter(run, coroutine, a, wanted);
+                        int wantedResults = (i >>> 14 & 0x1ff) - 1;
+                        int outcome = enter(run, coroutine, a, wantedResults);
                         if (outcome == ENTERED) {
                             break inFunction;
                         }
                         if (outcome == YIELDED) {
                             return;
                         }
-                        if (wanted >= 0) {
+                        if (wantedResults >= 0) {
                             coroutine.top = frame.top;
                         }
                         stack = coroutine.stack;
@@ -465,7 +466,7 @@ final class Interpreter {
                         int outcome = prepare(run, coroutine, a, ALL_RESULTS);
                         if (outcome == ENTERED) {
                             replaceCaller(coroutine, frame);
-                            if (!goesOn(run, coroutine, frame, floor, null)) {
+                            if (!continueCompiled(run, coroutine, frame, entryDepth, null)) {
                                 return;
                             }
                             break inFunction;
@@ -483,19 +484,19 @@ final class Interpreter {
                         if (coroutine.hasOpenUpvalues()) {
                             coroutine.closeUpvalues(base);
                         }
-                        boolean isOpen = leave(coroutine, a);
-                        if (coroutine.depth < floor) {
+                        boolean wantsAllResults = leave(coroutine, a);
+                        if (coroutine.depth < entryDepth) {
                             return;
                         }
-                        if (!isOpen) {
+                        if (!wantsAllResults) {
                             coroutine.top = coroutine.frames[coroutine.depth].top;
                         }
                         break inFunction;
                     }
                     case Op.FORLOOP -> {
-                        double step = (Double) java.util.Objects.requireNonNull(stack[a + 2]);
-                        double index = (Double) java.util.Objects.requireNonNull(stack[a]) + step;
-                        double limit = (Double) java.util.Objects.requireNonNull(stack[a + 1]);
+                        double step = (Double) Objects.requireNonNull(stack[a + 2]);
+                        double index = (Double) Objects.requireNonNull(stack[a]) + step;
+                        double limit = (Double) Objects.requireNonNull(stack[a + 1]);
                         if (step > 0 ? index <= limit : limit <= index) {
                             int at = pc - 1;
                             pc += (i >>> 14) - Op.JUMP_MAX;
@@ -507,7 +508,7 @@ final class Interpreter {
                                 closure.profile.countIteration(run, pc, at);
                             } else if (mayEnterCompiled(run)) {
                                 frame.pc = pc;
-                                if (!goesOn(run, coroutine, frame, floor, compiled)) {
+                                if (!continueCompiled(run, coroutine, frame, entryDepth, compiled)) {
                                     return;
                                 }
                                 break inFunction;
@@ -539,7 +540,7 @@ final class Interpreter {
                     case Op.CLOSURE -> {
                         var inner = prototype.functions[i >>> 14];
                         frame.pc = pc;
-                        stack[a] = close(run, coroutine, closure, pc - 1, base);
+                        stack[a] = createClosure(run, coroutine, closure, pc - 1, base);
                         pc += inner.upvalueNames.length;
                     }
                     default -> {
@@ -554,15 +555,16 @@ final class Interpreter {
 
     /// Continues the innermost call in compiled code: in `loop` if it is not null, otherwise in the compiled function,
     /// if there is one. Returns whether the interpreter must continue.
-    private static boolean goesOn(
-            LuaRun run, Coroutine coroutine, CallFrame frame, int floor, @Nullable CompiledFunction loop) {
-        int outcome =
-                loop == null ? start(run, coroutine) : run(run, coroutine, frame, closureOf(coroutine, frame), loop);
+    private static boolean continueCompiled(
+            LuaRun run, Coroutine coroutine, CallFrame frame, int entryDepth, @Nullable CompiledFunction loop) {
+        int outcome = loop == null
+                ? start(run, coroutine)
+                : runCompiled(run, coroutine, frame, closureOf(coroutine, frame), loop);
         if (outcome == RETURNED) {
-            if (coroutine.depth < floor) {
+            if (coroutine.depth < entryDepth) {
                 return false;
             }
-            if (frame.wanted != ALL_RESULTS) {
+            if (frame.wantedResults != ALL_RESULTS) {
                 coroutine.top = coroutine.frames[coroutine.depth].top;
             }
         }
@@ -605,23 +607,23 @@ final class Interpreter {
 
     /// Calls the iterator of a generic `for` loop. Its results become the loop's variables, which follow the loop's
     /// three internal values in the stack.
-    static void iterate(LuaRun run, Coroutine coroutine, int at, int wanted) {
+    static void iterate(LuaRun run, Coroutine coroutine, int at, int wantedResults) {
         int function = at + 3;
         var stack = coroutine.stack;
         if (stack[at] instanceof HostFunction host
                 && stack[at + 1] instanceof LuaTable table
-                && TableIterators.tryAdvance(host, table, stack, at + 2, wanted)) {
+                && TableIterators.tryAdvance(host, table, stack, at + 2, wantedResults)) {
             return;
         }
         System.arraycopy(stack, at, stack, function, 3);
         coroutine.top = function + 3;
-        call(run, coroutine, function, wanted);
+        call(run, coroutine, function, wantedResults);
     }
 
     static void setList(LuaRun run, Coroutine coroutine, CallFrame frame, int at, int count, int batch) {
         int size = count == 0 ? coroutine.top - at - 1 : count;
         var stack = coroutine.stack;
-        var table = (LuaTable) java.util.Objects.requireNonNull(stack[at]);
+        var table = (LuaTable) Objects.requireNonNull(stack[at]);
         int last = (batch - 1) * 50 + size;
         if (last > table.array.length) {
             table.resizeArray(run, last);
@@ -633,25 +635,25 @@ final class Interpreter {
     }
 
     /// Creates the closure for the CLOSURE instruction at `pc`.
-    static LuaClosure close(LuaRun run, Coroutine coroutine, LuaClosure outer, int pc, int base) {
+    static LuaClosure createClosure(LuaRun run, Coroutine coroutine, LuaClosure outer, int pc, int base) {
         int[] code = outer.prototype.code;
         var inner = outer.profile.functions[Op.bx(code[pc])];
         run.charge(LuaClosure.bytes(inner.prototype));
-        var made = new LuaClosure(inner);
-        for (int i = 0; i < made.upvalues.length; i++) {
+        var closure = new LuaClosure(inner);
+        for (int i = 0; i < closure.upvalues.length; i++) {
             int capture = code[pc + 1 + i];
-            made.upvalues[i] = Op.of(capture) == Op.GETUPVAL
+            closure.upvalues[i] = Op.of(capture) == Op.GETUPVAL
                     ? outer.upvalues[Op.b(capture)]
                     : coroutine.openUpvalue(base + Op.b(capture));
         }
-        return made;
+        return closure;
     }
 
-    static void copyVarargs(Coroutine coroutine, CallFrame frame, int at, int wanted) {
-        int first = frame.function + 1 + java.util.Objects.requireNonNull(frame.prototype).parameterCount;
+    static void copyVarargs(Coroutine coroutine, CallFrame frame, int at, int wantedResults) {
+        int first = frame.function + 1 + Objects.requireNonNull(frame.prototype).parameterCount;
         int available = frame.base - first;
-        int count = wanted;
-        if (wanted == ALL_RESULTS) {
+        int count = wantedResults;
+        if (wantedResults == ALL_RESULTS) {
             count = available;
             coroutine.top = at;
             coroutine.reserve(count);

@@ -18,10 +18,11 @@ final class JavaTypes {
     static final ClassDesc CD_INTERPRETER =
             Interpreter.class.describeConstable().orElseThrow();
     static final ClassDesc CD_OPERATIONS = Operations.class.describeConstable().orElseThrow();
-    static final ClassDesc CD_INSTRUCTIONS =
+    static final ClassDesc CD_RUNTIME =
             CompiledCodeRuntime.class.describeConstable().orElseThrow();
     static final ClassDesc CD_ARITHMETIC = Arithmetic.class.describeConstable().orElseThrow();
-    static final ClassDesc CD_SUPER = CompiledFunction.class.describeConstable().orElseThrow();
+    static final ClassDesc CD_COMPILED_FUNCTION =
+            CompiledFunction.class.describeConstable().orElseThrow();
 
     private JavaTypes() {}
 }

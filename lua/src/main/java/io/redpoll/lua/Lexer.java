@@ -64,13 +64,13 @@ final class Lexer {
 
     /// The kind of the token after the current one.
     int lookahead() throws LuaSyntaxError {
-        var heldString = string;
-        double heldNumber = number;
+        var currentString = string;
+        double currentNumber = number;
         aheadToken = read();
         aheadString = string;
         aheadNumber = number;
-        string = heldString;
-        number = heldNumber;
+        string = currentString;
+        number = currentNumber;
         return aheadToken;
     }
 
@@ -78,9 +78,9 @@ final class Lexer {
     void charge(long bytes) {
         usedBytes += bytes;
         if (usedBytes > checkedBytes) {
-            long wanted = usedBytes + Math.min(usedBytes, BYTES_BETWEEN_CHECKS);
-            check.grows(wanted, wanted - checkedBytes);
-            checkedBytes = wanted;
+            long nextCheckBytes = usedBytes + Math.min(usedBytes, BYTES_BETWEEN_CHECKS);
+            check.grows(nextCheckBytes, nextCheckBytes - checkedBytes);
+            checkedBytes = nextCheckBytes;
         }
     }
 
@@ -90,13 +90,13 @@ final class Lexer {
     }
 
     /// An error whose message does not name a token.
-    LuaSyntaxError errorOfAll(String message) {
-        return new LuaSyntaxError(DebugInfo.ofLatin(chunk + ":" + line + ": " + message));
+    LuaSyntaxError errorWithoutToken(String message) {
+        return new LuaSyntaxError(DebugInfo.fromLatin1(chunk + ":" + line + ": " + message));
     }
 
     private LuaSyntaxError errorNear(String message, int kind) {
         if (kind == 0) {
-            return errorOfAll(message);
+            return errorWithoutToken(message);
         }
         String near = switch (kind) {
             case Token.NAME, Token.STRING, Token.NUMBER -> {
@@ -106,7 +106,7 @@ final class Lexer {
             }
             default -> Token.text(kind);
         };
-        return errorOfAll(message + " near '" + near + "'");
+        return errorWithoutToken(message + " near '" + near + "'");
     }
 
     private void advance() {
@@ -195,7 +195,7 @@ final class Lexer {
                     return Token.END_OF_SOURCE;
                 }
                 default -> {
-                    return other();
+                    return readOtherToken();
                 }
             }
         }
@@ -222,7 +222,7 @@ final class Lexer {
         return Token.NUMBER;
     }
 
-    private int other() throws LuaSyntaxError {
+    private int readOtherToken() throws LuaSyntaxError {
         if (isDigit(current)) {
             numeral();
             return Token.NUMBER;
@@ -380,9 +380,9 @@ final class Lexer {
     /// Returns the same object for all equal strings of a chunk, so that keys of tables are usually found by identity.
     private LuaString interned(byte[] bytes, int from, int to) {
         var value = LuaString.copyOf(bytes, from, to);
-        var known = strings.putIfAbsent(value, value);
-        if (known != null) {
-            return known;
+        var existing = strings.putIfAbsent(value, value);
+        if (existing != null) {
+            return existing;
         }
         charge((long) ENTRY_BYTES + value.length());
         return value;

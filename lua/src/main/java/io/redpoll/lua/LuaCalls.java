@@ -26,7 +26,7 @@ public final class LuaCalls {
     private static @Nullable Object[] callProtected(LuaRun run, LuaFunction function, @Nullable Object[] arguments) {
         var coroutine = run.current;
         int at = coroutine.top;
-        var protection = new ProtectedCallState(run, at);
+        var savedState = new ProtectedCallState(run, at);
         boolean hasReturned = false;
         try {
             coroutine.reserve(arguments.length + 1);
@@ -40,10 +40,10 @@ public final class LuaCalls {
             hasReturned = true;
             return results;
         } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
-            throw protection.translate(failure);
+            throw savedState.translate(failure);
         } finally {
             if (!hasReturned) {
-                protection.restore();
+                savedState.restore();
             }
         }
     }

@@ -11,7 +11,7 @@ public final class LuaError extends RuntimeException {
     private final transient @Nullable Object value;
     private transient @Nullable LuaString source;
     private int line = -1;
-    private boolean isForHandlers = true;
+    private boolean callsHandler = true;
 
     public LuaError(@Nullable Object value) {
         super(null, null, false, false);
@@ -35,12 +35,12 @@ public final class LuaError extends RuntimeException {
 
     private static LuaError withoutHandler(LuaString message) {
         var error = new LuaError(message);
-        error.isForHandlers = false;
+        error.callsHandler = false;
         return error;
     }
 
-    boolean isForHandlers() {
-        return isForHandlers;
+    boolean callsHandler() {
+        return callsHandler;
     }
 
     public @Nullable Object value() {

@@ -15,7 +15,7 @@ public final class LuaRun {
 
     /// The limit for nested calls that go through Java's stack: metamethods, `pcall`, and callbacks of library
     /// functions.
-    static final int HOST_CALLS_MAX = 200;
+    static final int JAVA_CALL_DEPTH_MAX = 200;
     /// The most values that a host function may have on the stack.
     static final int HOST_STACK_MAX = 8000;
 
@@ -25,9 +25,9 @@ public final class LuaRun {
 
     private final LuaTable globals;
     private final long memoryMax;
-    private final ArrayList<HostCall> calls = new ArrayList<>();
-    int callDepth;
-    int hostCalls;
+    private final ArrayList<HostCall> hostCallPool = new ArrayList<>();
+    int activeHostCalls;
+    int javaCallDepth;
     /// Number of nested compiled functions on Java's stack.
     int compiledDepth;
     /// See [#makeRepeatable()].
@@ -39,7 +39,7 @@ public final class LuaRun {
     private @Nullable Runnable pendingChange;
 
     /// Whether a checkpoint has anything to do. Written by any thread, read at every checkpoint.
-    private volatile boolean needsAttention;
+    private volatile boolean hasRequests;
     private volatile boolean isStopped;
     private final AtomicReference<@Nullable Runnable> interruption = new AtomicReference<>();
 
@@ -48,14 +48,14 @@ public final class LuaRun {
     /// The bytes that counts of the live memory have removed from `memory`.
     private long unreachableBytes;
     /// Bytes that only the Java variables of host functions refer to.
-    long held;
+    long heldBytes;
 
     /// See [#keep].
     private List<LuaFunction> kept = List.of();
 
     private long keptBytes;
     /// When `memory` exceeds this threshold, the live memory is counted again.
-    private long memoryMark;
+    private long countThresholdBytes;
 
     private @Nullable MemoryQuota quota;
 
@@ -70,7 +70,7 @@ public final class LuaRun {
     public LuaRun(LuaTable globals, long memoryMax) {
         this.globals = globals;
         this.memoryMax = memoryMax;
-        this.memoryMark = memoryMax;
+        this.countThresholdBytes = memoryMax;
         this.current = new Coroutine(this);
         current.status = Coroutine.Status.RUNNING;
     }
@@ -85,7 +85,7 @@ public final class LuaRun {
     /// @param grantedBytes how much it may use before it asks
     public void limitBy(MemoryQuota shared, long grantedBytes) {
         quota = shared;
-        memoryMark = Math.min(memoryMark, grantedBytes);
+        countThresholdBytes = Math.min(countThresholdBytes, grantedBytes);
     }
 
     /// Makes the run have the same results and need the same memory in every process.
@@ -162,29 +162,29 @@ public final class LuaRun {
     /// Stops the run permanently at its next checkpoint. Can be called from any thread.
     public void stop() {
         isStopped = true;
-        needsAttention = true;
+        hasRequests = true;
     }
 
     /// Runs a task on the run's own thread at its next checkpoint. Can be called from any thread; if several tasks are
     /// pending, only the last one runs.
     public void interrupt(Runnable action) {
         interruption.set(action);
-        needsAttention = true;
+        hasRequests = true;
     }
 
     /// Handles pending requests to stop or interrupt the run. Any long-running code must call this often.
     ///
     /// @throws LuaStopped if the run was stopped
     public void checkpoint() {
-        if (needsAttention) {
-            attend();
+        if (hasRequests) {
+            handleRequests();
         }
     }
 
-    private void attend() {
-        needsAttention = false;
+    private void handleRequests() {
+        hasRequests = false;
         if (isStopped) {
-            needsAttention = true;
+            hasRequests = true;
             throw new LuaStopped();
         }
         var action = interruption.getAndSet(null);
@@ -201,41 +201,44 @@ public final class LuaRun {
     public void charge(long bytes) {
         assert bytes >= 0;
         memory += bytes;
-        if (memory > memoryMark) {
+        if (memory > countThresholdBytes) {
             countMemory(bytes);
         }
     }
 
-    private void countMemory(long wanted) {
-        if (wanted > memoryMax) {
-            memory -= wanted;
+    private void countMemory(long newBytes) {
+        if (newBytes > memoryMax) {
+            memory -= newBytes;
             throw LuaError.ofMemory();
         }
         long doubled = Math.min(memoryMax, 2 * memory);
         if (quota != null
                 && memory <= memoryMax
                 && quota.isPlentiful(doubled)
-                && tryResizeQuota(doubled, wanted, memory - wanted)) {
-            memoryMark = doubled;
+                && tryResizeQuota(doubled, newBytes, memory - newBytes)) {
+            countThresholdBytes = doubled;
             return;
         }
-        long allowedBytes =
-                wasRefused ? Math.clamp(memoryMark - memory + wanted, 0, AFTER_REFUSAL_BYTES) : AFTER_REFUSAL_BYTES;
-        calls.subList(callDepth, calls.size()).clear(); // an ended call still refers to its coroutine
+        long allowedBytes = wasRefused
+                ? Math.clamp(countThresholdBytes - memory + newBytes, 0, AFTER_REFUSAL_BYTES)
+                : AFTER_REFUSAL_BYTES;
+        hostCallPool
+                .subList(activeHostCalls, hostCallPool.size())
+                .clear(); // an ended call still refers to its coroutine
         var count = countLiveMemory();
-        long live = count.bytes() + held + keptBytes + wanted;
+        long live = count.bytes() + heldBytes + keptBytes + newBytes;
         unreachableBytes += Math.max(0, memory - live);
         memory = live;
-        long nextMark = quota == null
+        long nextThresholdBytes = quota == null
                 ? Math.max(memoryMax, memory + memoryMax / 4)
                 : memory + Math.max(memory / 4, Math.min(memoryMax, MEMORY_MAX) / 32);
-        if (memory > memoryMax || !tryResizeQuota(nextMark, wanted, count.slotBytes())) {
-            memory -= wanted;
-            memoryMark = Math.min(memoryMark, quota == null ? memoryMax : memory + allowedBytes);
+        if (memory > memoryMax || !tryResizeQuota(nextThresholdBytes, newBytes, count.slotBytes())) {
+            memory -= newBytes;
+            countThresholdBytes = Math.min(countThresholdBytes, quota == null ? memoryMax : memory + allowedBytes);
             wasRefused = true;
             throw LuaError.ofMemory();
         }
-        memoryMark = nextMark;
+        countThresholdBytes = nextThresholdBytes;
     }
 
     private LiveMemory countLiveMemory() {
@@ -252,8 +255,8 @@ public final class LuaRun {
         return count;
     }
 
-    private boolean tryResizeQuota(long bytes, long wanted, long slotBytes) {
-        boolean isGranted = quota == null || quota.tryResize(bytes, bytes - memory + wanted, slotBytes);
+    private boolean tryResizeQuota(long bytes, long newBytes, long slotBytes) {
+        boolean isGranted = quota == null || quota.tryResize(bytes, bytes - memory + newBytes, slotBytes);
         wasRefused &= !isGranted;
         return isGranted;
     }
@@ -269,7 +272,7 @@ public final class LuaRun {
     ///
     /// @param bytes negative to release them earlier
     public void hold(long bytes) {
-        held += bytes;
+        heldBytes += bytes;
     }
 
     /// Counts a function that the embedding program keeps as live memory, for the rest of the run.
@@ -329,14 +332,14 @@ public final class LuaRun {
 
     /// Counts the memory of an error that the script is about to catch, because functions create messages without
     /// counting them. Returns "not enough memory" instead if there is no room for it.
-    LuaError counted(LuaError error) {
+    LuaError chargeError(LuaError error) {
         try {
             if (error.value() instanceof LuaString message) {
                 chargeString(message.length());
             }
             return error;
-        } catch (LuaError full) {
-            return full;
+        } catch (LuaError outOfMemory) {
+            return outOfMemory;
         }
     }
 
@@ -346,21 +349,21 @@ public final class LuaRun {
     }
 
     /// Counts a call through Java.
-    void enterHostCall() {
-        if (++hostCalls >= HOST_CALLS_MAX) {
-            if (hostCalls == HOST_CALLS_MAX) {
+    void enterJavaCall() {
+        if (++javaCallDepth >= JAVA_CALL_DEPTH_MAX) {
+            if (javaCallDepth == JAVA_CALL_DEPTH_MAX) {
                 throw error("C stack overflow");
             }
-            if (hostCalls >= HOST_CALLS_MAX + HOST_CALLS_MAX / 8) {
+            if (javaCallDepth >= JAVA_CALL_DEPTH_MAX + JAVA_CALL_DEPTH_MAX / 8) {
                 throw LuaError.inHandler();
             }
         }
     }
 
-    HostCall nextCall() {
-        if (callDepth == calls.size()) {
-            calls.add(new HostCall(this));
+    HostCall nextHostCall() {
+        if (activeHostCalls == hostCallPool.size()) {
+            hostCallPool.add(new HostCall(this));
         }
-        return calls.get(callDepth++);
+        return hostCallPool.get(activeHostCalls++);
     }
 }

@@ -1,6 +1,7 @@
 package io.redpoll.lua;
 
 import java.util.Arrays;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// A table: an array for the keys 1 to n, and a hash table for the others.
@@ -33,7 +34,7 @@ public final class LuaTable extends LuaObject {
     private @Nullable Object[] nodes = NO_NODE;
     /// The index of the next node in the same collision chain, or -1. A chain begins at the main position
     /// (ltable.c) of its keys.
-    private int[] following = NO_NEXT;
+    private int[] nextNodes = NO_NEXT;
     /// Nodes at and above this index are in use.
     private int lastFree;
 
@@ -96,7 +97,7 @@ public final class LuaTable extends LuaObject {
             if (found == key || (found instanceof LuaString string && string.equals(key))) {
                 return table[2 * node + 1];
             }
-            node = following[node];
+            node = nextNodes[node];
         } while (node >= 0);
         return null;
     }
@@ -244,10 +245,10 @@ public final class LuaTable extends LuaObject {
         if (key instanceof Double number && number.isNaN()) {
             throw run.error("table index is NaN");
         }
-        return enter(run, key);
+        return insert(run, key);
     }
 
-    private int enter(LuaRun run, Object key) {
+    private int insert(LuaRun run, Object key) {
         int node = mainPosition(key);
         if (nodes == NO_NODE || nodes[2 * node + 1] != null || (nodes[2 * node] != null && run.isRepeatable)) {
             int free = freeNode();
@@ -255,20 +256,20 @@ public final class LuaTable extends LuaObject {
                 rehash(run, key);
                 return slotFor(run, key);
             }
-            int other = mainPosition(java.util.Objects.requireNonNull(nodes[2 * node]));
+            int other = mainPosition(Objects.requireNonNull(nodes[2 * node]));
             if (other == node) {
-                following[free] = following[node];
-                following[node] = free;
+                nextNodes[free] = nextNodes[node];
+                nextNodes[node] = free;
                 node = free;
             } else {
-                while (following[other] != node) {
-                    other = following[other];
+                while (nextNodes[other] != node) {
+                    other = nextNodes[other];
                 }
-                following[other] = free;
+                nextNodes[other] = free;
                 nodes[2 * free] = nodes[2 * node];
                 nodes[2 * free + 1] = nodes[2 * node + 1];
-                following[free] = following[node];
-                following[node] = -1;
+                nextNodes[free] = nextNodes[node];
+                nextNodes[node] = -1;
                 nodes[2 * node + 1] = null;
             }
         }
@@ -315,7 +316,7 @@ public final class LuaTable extends LuaObject {
             if (nodes[2 * node] instanceof Double found && found == number) {
                 return node;
             }
-            node = following[node];
+            node = nextNodes[node];
         } while (node >= 0);
         return -1;
     }
@@ -330,7 +331,7 @@ public final class LuaTable extends LuaObject {
             if (found == key || (found != null && found.equals(key))) {
                 return node;
             }
-            node = following[node];
+            node = nextNodes[node];
         } while (node >= 0);
         return -1;
     }
@@ -417,7 +418,7 @@ public final class LuaTable extends LuaObject {
         next.takeEntries(run, array, nodes);
         array = next.array;
         nodes = next.nodes;
-        following = next.following;
+        nextNodes = next.nextNodes;
         lastFree = next.lastFree;
     }
 
@@ -426,8 +427,8 @@ public final class LuaTable extends LuaObject {
         array = arrayCount == values.length ? values : Arrays.copyOf(values, arrayCount);
         if (nodeCount > 0) {
             nodes = new Object[2 * nodeCount];
-            following = new int[nodeCount];
-            Arrays.fill(following, -1);
+            nextNodes = new int[nodeCount];
+            Arrays.fill(nextNodes, -1);
             lastFree = nodeCount;
         }
     }
@@ -441,7 +442,7 @@ public final class LuaTable extends LuaObject {
         for (int node = (oldNodes.length >> 1) - 1; node >= 0; node--) {
             Object value = oldNodes[2 * node + 1];
             if (value != null) {
-                setSlot(slotForMoved(run, java.util.Objects.requireNonNull(oldNodes[2 * node])), value);
+                setSlot(slotForMoved(run, Objects.requireNonNull(oldNodes[2 * node])), value);
             }
         }
     }
@@ -454,7 +455,7 @@ public final class LuaTable extends LuaObject {
     private int slotForMoved(LuaRun run, Object key) {
         run.checkpoint(); // a script can choose keys that all collide in the new table
         int slot = slotOf(key);
-        return slot >= 0 ? slot : enter(run, key);
+        return slot >= 0 ? slot : insert(run, key);
     }
 
     private static long slotBytes(int arrayCount, int nodeCount) {
@@ -499,7 +500,7 @@ public final class LuaTable extends LuaObject {
         copy.array = array.clone();
         if (nodes != NO_NODE) {
             copy.nodes = nodes.clone();
-            copy.following = following.clone();
+            copy.nextNodes = nextNodes.clone();
             copy.lastFree = lastFree;
         }
         copy.metatable = metatable;

@@ -1,5 +1,6 @@
 package io.redpoll.lua;
 
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The less common cases of instructions: metamethods, conversions, errors.
@@ -271,7 +272,7 @@ final class Operations {
     private static LuaString join(LuaRun run, @Nullable Object[] stack, int first, int last) {
         long length = 0;
         for (int i = first; i <= last; i++) {
-            var text = java.util.Objects.requireNonNull(run.asString(stack[i]));
+            var text = Objects.requireNonNull(run.asString(stack[i]));
             if (stack[i] instanceof Double) {
                 run.chargeString(text.length()); // it stays in its register, also after an error
             }
@@ -285,7 +286,7 @@ final class Operations {
         byte[] bytes = new byte[(int) length];
         int at = 0;
         for (int i = first; i <= last; i++) {
-            var text = (LuaString) java.util.Objects.requireNonNull(stack[i]);
+            var text = (LuaString) Objects.requireNonNull(stack[i]);
             text.copyTo(bytes, at);
             at += text.length();
         }
@@ -298,7 +299,7 @@ final class Operations {
         stack[at + 1] = loopNumber(run, stack[at + 1], "limit");
         Double step = loopNumber(run, stack[at + 2], "step");
         stack[at + 2] = step;
-        stack[at] = (Double) java.util.Objects.requireNonNull(stack[at]) - step;
+        stack[at] = (Double) Objects.requireNonNull(stack[at]) - step;
     }
 
     private static Double loopNumber(LuaRun run, @Nullable Object value, String what) {
@@ -319,6 +320,6 @@ final class Operations {
         var name = register < 0 ? null : frame.variableName(register);
         String type = "a " + LuaValues.typeName(value) + " value";
         String operand = name == null ? type : name.kind() + " '" + name.excerpt() + "' (" + type + ")";
-        return new LuaError(DebugInfo.ofLatin(frame.position() + "attempt to " + operation + " " + operand));
+        return new LuaError(DebugInfo.fromLatin1(frame.position() + "attempt to " + operation + " " + operand));
     }
 }

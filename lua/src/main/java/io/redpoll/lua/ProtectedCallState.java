@@ -6,10 +6,10 @@ final class ProtectedCallState {
     private final Coroutine coroutine;
     private final int depth;
     private final int top;
-    private final int hostCalls;
-    private final int callDepth;
+    private final int javaCallDepth;
+    private final int activeHostCalls;
     private final int compiledDepth;
-    private final long held;
+    private final long heldBytes;
 
     /// @param top the top of the stack to restore if the call fails
     ProtectedCallState(LuaRun run, int top) {
@@ -17,10 +17,10 @@ final class ProtectedCallState {
         this.coroutine = run.current;
         this.depth = coroutine.depth;
         this.top = top;
-        this.hostCalls = run.hostCalls;
-        this.callDepth = run.callDepth;
+        this.javaCallDepth = run.javaCallDepth;
+        this.activeHostCalls = run.activeHostCalls;
         this.compiledDepth = run.compiledDepth;
-        this.held = run.held;
+        this.heldBytes = run.heldBytes;
     }
 
     /// Converts a Java exception to an error of the script, with its position. The frames must be the same as when it
@@ -29,9 +29,9 @@ final class ProtectedCallState {
     /// @throws LuaStopped if the run is stopped while the memory of the message is counted
     LuaError translate(Throwable failure) {
         var error = switch (failure) {
-            case LuaError own -> run.counted(own);
+            case LuaError own -> run.chargeError(own);
             case OutOfMemoryError _ -> LuaError.ofMemory();
-            default -> run.counted(run.error("stack overflow"));
+            default -> run.chargeError(run.error("stack overflow"));
         };
         var at = run.current;
         var frame = at.frame();
@@ -49,9 +49,9 @@ final class ProtectedCallState {
     void restore() {
         run.current = coroutine;
         coroutine.unwind(depth, top);
-        run.hostCalls = hostCalls;
-        run.callDepth = callDepth;
+        run.javaCallDepth = javaCallDepth;
+        run.activeHostCalls = activeHostCalls;
         run.compiledDepth = compiledDepth;
-        run.held = held;
+        run.heldBytes = heldBytes;
     }
 }

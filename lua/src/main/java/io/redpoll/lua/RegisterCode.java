@@ -31,33 +31,33 @@ final class RegisterCode {
     static final int STACK = 5;
     static final int CONSTANTS = 6;
     static final int BASE = 7;
-    static final int HELD = 8;
+    static final int TEMPORARY = 8;
     static final int FIRST_NUMBER = 9;
 
     private final Prototype prototype;
     private final RegisterTypes types;
-    private final CodeBuilder b;
+    private final CodeBuilder bytecode;
 
     RegisterCode(Prototype prototype, RegisterTypes types, CodeBuilder builder) {
         this.prototype = prototype;
         this.types = types;
-        this.b = builder;
+        this.bytecode = builder;
     }
 
     /// Generates code that loads the values which the method keeps in variables.
     void loadFrame() {
         reload();
-        b.aload(CLOSURE)
+        bytecode.aload(CLOSURE)
                 .getfield(CD_CLOSURE, "prototype", CD_PROTOTYPE)
                 .getfield(CD_PROTOTYPE, "constants", CD_OBJECTS)
                 .astore(CONSTANTS);
-        b.aload(FRAME).getfield(CD_FRAME, "base", CD_int).istore(BASE);
-        b.aconst_null().astore(HELD);
+        bytecode.aload(FRAME).getfield(CD_FRAME, "base", CD_int).istore(BASE);
+        bytecode.aconst_null().astore(TEMPORARY);
     }
 
     /// Generates code that loads the stack's array again, because a call may have replaced it.
     void reload() {
-        b.aload(COROUTINE).getfield(CD_COROUTINE, "stack", CD_OBJECTS).astore(STACK);
+        bytecode.aload(COROUTINE).getfield(CD_COROUTINE, "stack", CD_OBJECTS).astore(STACK);
     }
 
     /// The Java variable for the number in a register.
@@ -66,27 +66,27 @@ final class RegisterCode {
     }
 
     void unbox() {
-        b.checkcast(CD_Double).invokevirtual(CD_Double, "doubleValue", MethodTypeDesc.of(CD_double));
+        bytecode.checkcast(CD_Double).invokevirtual(CD_Double, "doubleValue", MethodTypeDesc.of(CD_double));
     }
 
     void box() {
-        b.invokestatic(CD_Double, "valueOf", MethodTypeDesc.of(CD_Double, CD_double));
+        bytecode.invokestatic(CD_Double, "valueOf", MethodTypeDesc.of(CD_Double, CD_double));
     }
 
     void slot(int register) {
-        b.aload(STACK).iload(BASE).loadConstant(register).iadd();
+        bytecode.aload(STACK).iload(BASE).loadConstant(register).iadd();
     }
 
     void loadSlot(int register) {
         slot(register);
-        b.aaload();
+        bytecode.aaload();
     }
 
     /// Generates code that stores the object on top of Java's stack in a register.
     void storeSlot(int register) {
-        b.astore(HELD);
+        bytecode.astore(TEMPORARY);
         slot(register);
-        b.aload(HELD).aastore();
+        bytecode.aload(TEMPORARY).aastore();
     }
 
     /// Generates code that stores the number on top of Java's stack in a register.
@@ -95,26 +95,26 @@ final class RegisterCode {
             box();
             storeSlot(register);
         } else {
-            b.dstore(number(register));
+            bytecode.dstore(number(register));
         }
     }
 
     void storeBoxed(int register) {
-        b.dload(number(register));
+        bytecode.dload(number(register));
         box();
         storeSlot(register);
     }
 
     /// Like [#storeBoxed(int)], for code that runs after a call, which may have replaced the stack's array.
     void storeBoxedAfterCall(int register) {
-        b.aload(COROUTINE)
+        bytecode.aload(COROUTINE)
                 .getfield(CD_COROUTINE, "stack", CD_OBJECTS)
                 .iload(BASE)
                 .loadConstant(register)
                 .iadd();
-        b.dload(number(register));
+        bytecode.dload(number(register));
         box();
-        b.aastore();
+        bytecode.aastore();
     }
 
     /// Generates code that stores numbers in the coroutine's stack, for instance as arguments of a call.
@@ -138,7 +138,7 @@ final class RegisterCode {
         if (operand >= Op.CONSTANT) {
             loadConstant(operand - Op.CONSTANT);
         } else if (types.isNumber(pc, operand)) {
-            b.dload(number(operand));
+            bytecode.dload(number(operand));
             box();
         } else {
             loadSlot(operand);
@@ -146,20 +146,20 @@ final class RegisterCode {
     }
 
     void loadConstant(int index) {
-        b.aload(CONSTANTS).loadConstant(index).aaload();
+        bytecode.aload(CONSTANTS).loadConstant(index).aaload();
     }
 
     void loadNumber(int operand) {
         if (operand >= Op.CONSTANT) {
-            b.loadConstant((double) (Double) Objects.requireNonNull(prototype.constants[operand - Op.CONSTANT]));
+            bytecode.loadConstant((double) (Double) Objects.requireNonNull(prototype.constants[operand - Op.CONSTANT]));
         } else {
-            b.dload(number(operand));
+            bytecode.dload(number(operand));
         }
     }
 
     void loadString(int constant) {
         loadConstant(constant);
-        b.checkcast(CD_STRING);
+        bytecode.checkcast(CD_STRING);
     }
 
     boolean isString(int operand) {
@@ -167,12 +167,12 @@ final class RegisterCode {
     }
 
     void loadBoolean(boolean value) {
-        b.getstatic(ConstantDescs.CD_Boolean, value ? "TRUE" : "FALSE", ConstantDescs.CD_Boolean);
+        bytecode.getstatic(ConstantDescs.CD_Boolean, value ? "TRUE" : "FALSE", ConstantDescs.CD_Boolean);
     }
 
     void move(int pc, int to, int from) {
         if (types.isNumber(pc, from)) {
-            b.dload(number(from));
+            bytecode.dload(number(from));
             storeNumber(to);
         } else {
             loadSlot(from);
@@ -181,29 +181,29 @@ final class RegisterCode {
     }
 
     void upvalue(int index) {
-        b.aload(CLOSURE)
+        bytecode.aload(CLOSURE)
                 .getfield(CD_CLOSURE, "upvalues", CD_UPVALUE.arrayType())
                 .loadConstant(index)
                 .aaload();
     }
 
     void setPc(int pc) {
-        b.aload(FRAME).loadConstant(pc + 1).putfield(CD_FRAME, "pc", CD_int);
+        bytecode.aload(FRAME).loadConstant(pc + 1).putfield(CD_FRAME, "pc", CD_int);
     }
 
     void setTop(int register) {
-        b.aload(COROUTINE).iload(BASE).loadConstant(register).iadd().putfield(CD_COROUTINE, "top", CD_int);
+        bytecode.aload(COROUTINE).iload(BASE).loadConstant(register).iadd().putfield(CD_COROUTINE, "top", CD_int);
     }
 
     void restoreTop() {
-        b.aload(COROUTINE).aload(FRAME).getfield(CD_FRAME, "top", CD_int).putfield(CD_COROUTINE, "top", CD_int);
+        bytecode.aload(COROUTINE).aload(FRAME).getfield(CD_FRAME, "top", CD_int).putfield(CD_COROUTINE, "top", CD_int);
     }
 
     void index(int register) {
-        b.iload(BASE).loadConstant(register).iadd();
+        bytecode.iload(BASE).loadConstant(register).iadd();
     }
 
     void invoke(ClassDesc owner, String name, ClassDesc result, ClassDesc... parameters) {
-        b.invokestatic(owner, name, MethodTypeDesc.of(result, parameters));
+        bytecode.invokestatic(owner, name, MethodTypeDesc.of(result, parameters));
     }
 }

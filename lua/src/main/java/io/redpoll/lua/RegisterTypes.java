@@ -86,14 +86,14 @@ final class RegisterTypes {
             int pc = pending.remove();
             for (int next : successors(pc)) {
                 var out = numbersAfter(pc, next);
-                var known = numbers[next];
-                if (known == null) {
+                var existing = numbers[next];
+                if (existing == null) {
                     numbers[next] = out;
                     pending.add(next);
                 } else {
-                    int before = known.cardinality();
-                    known.and(out);
-                    if (known.cardinality() != before) {
+                    int before = existing.cardinality();
+                    existing.and(out);
+                    if (existing.cardinality() != before) {
                         pending.add(next);
                     }
                 }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /// Parses the statements of a function and generates their code.
 final class StatementParser {
     /// The left sides of an assignment, the last one first.
-    private record Target(@Nullable Target before, Expression variable) {}
+    private record Target(@Nullable Target previous, Expression variable) {}
 
     private final Lexer lexer;
     private final TokenChecks tokens;
@@ -159,7 +159,7 @@ final class StatementParser {
         boolean hasCaptured = false;
         while (at != null && !at.isLoop) {
             hasCaptured |= at.hasCaptured;
-            at = at.around;
+            at = at.enclosing;
         }
         if (at == null) {
             throw lexer.error("no loop to break");
@@ -269,7 +269,7 @@ final class StatementParser {
         var body = new Expression();
         Parser.function(lexer, tokens, function, body, false, lexer.line);
         function.store(variable, body);
-        function.startLatestHere();
+        function.startLastLocalHere();
     }
 
     private void localStatement() throws LuaSyntaxError {
@@ -333,20 +333,20 @@ final class StatementParser {
         if (values == count) {
             function.setOneResult(e);
             function.store(last.variable, e);
-            last = last.before;
+            last = last.previous;
         } else {
             adjust(count, values, e);
         }
-        for (; last != null; last = last.before) {
+        for (; last != null; last = last.previous) {
             function.store(last.variable, new Expression().set(Kind.FIXED, function.freeRegister - 1));
         }
     }
 
-    private Target target(@Nullable Target before, Expression variable) throws LuaSyntaxError {
+    private Target target(@Nullable Target previous, Expression variable) throws LuaSyntaxError {
         if (variable.kind.compareTo(Kind.LOCAL) < 0 || variable.kind.compareTo(Kind.INDEXED) > 0) {
             throw lexer.error("syntax error");
         }
-        return new Target(before, variable);
+        return new Target(previous, variable);
     }
 
     /// Handles a multiple assignment such as `t[i], i = 1, 2`, which assigns to a local variable that an earlier target
@@ -354,7 +354,7 @@ final class StatementParser {
     private void avoidConflict(Target targets, Expression local) throws LuaSyntaxError {
         int copy = function.freeRegister;
         boolean hasConflict = false;
-        for (var target = targets; target != null; target = target.before) {
+        for (var target = targets; target != null; target = target.previous) {
             var variable = target.variable;
             if (variable.kind == Kind.INDEXED) {
                 if (variable.info == local.info) {

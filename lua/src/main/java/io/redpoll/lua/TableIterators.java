@@ -36,7 +36,8 @@ final class TableIterators {
     /// The next iteration of a loop over `pairs` or `ipairs`, without a function call. Reads the control variable from
     /// the stack, and writes the loop's variables above it. Returns false for any other iterator, or if there is an
     /// error to raise.
-    static boolean tryAdvance(HostFunction iterator, LuaTable table, @Nullable Object[] stack, int at, int wanted) {
+    static boolean tryAdvance(
+            HostFunction iterator, LuaTable table, @Nullable Object[] stack, int at, int wantedResults) {
         var control = stack[at];
         Object key;
         Object value;
@@ -56,10 +57,10 @@ final class TableIterators {
             return false;
         }
         stack[at + 1] = key;
-        if (wanted > 1) {
+        if (wantedResults > 1) {
             stack[at + 2] = value;
         }
-        for (int i = 2; i < wanted; i++) {
+        for (int i = 2; i < wantedResults; i++) {
             stack[at + 1 + i] = null;
         }
         return true;

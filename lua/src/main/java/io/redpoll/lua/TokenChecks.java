@@ -15,7 +15,7 @@ final class TokenChecks {
 
     void enterLevel() throws LuaSyntaxError {
         if (++level > LEVELS_MAX) {
-            throw lexer.errorOfAll("chunk has too many syntax levels");
+            throw lexer.errorWithoutToken("chunk has too many syntax levels");
         }
     }
 

@@ -21,7 +21,7 @@ final class DifferentialTest {
 
     @Test
     @Needs(REAL_SERVER)
-    void randomProgramsGiveWhatTheyGiveOnRedis() throws IOException, InterruptedException {
+    void randomProgramsMatchRedis() throws IOException, InterruptedException {
         var forms = Scripts.Form.values();
         long seed = SEED;
         while (seed < SEED + PROGRAMS) {

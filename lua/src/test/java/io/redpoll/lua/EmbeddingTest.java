@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /// The examples for embedding the engine in its README.
 final class EmbeddingTest {
     @Test
-    void theExampleOfTheReadmeGreets() throws LuaSyntaxError {
+    void readmeExampleWorks() throws LuaSyntaxError {
         var setUp = LuaRun.forSetUp();
         var globals = new LuaTable();
         BaseLibrary.install(setUp, globals);
@@ -28,7 +28,7 @@ final class EmbeddingTest {
     }
 
     @Test
-    void theProgramSetsWhatScriptsMayOnlyRead() {
+    void hostCanReplaceReadOnlyGlobal() {
         var setUp = LuaRun.forSetUp();
         var globals = new LuaTable();
         BaseLibrary.install(setUp, globals);
@@ -42,7 +42,7 @@ final class EmbeddingTest {
     }
 
     @Test
-    void anErrorTellsWhereItWasRaised() {
+    void errorHasSourceAndLine() {
         var run = Scripts.run();
         var code = Scripts.compile("local x\n\nerror({code = 1})");
         var error = assertThrows(LuaError.class, () -> code.execute(run));
@@ -51,7 +51,7 @@ final class EmbeddingTest {
     }
 
     @Test
-    void aProtectedCallOfNothingIsAnError() {
+    void pcallWithoutArgumentsFails() {
         var run = Scripts.run();
         var error = assertThrows(
                 LuaError.class, () -> Scripts.compile("return pcall()").execute(run));
@@ -59,7 +59,7 @@ final class EmbeddingTest {
     }
 
     @Test
-    void aRunGoesOnAfterAnError() {
+    void runIsUsableAfterAnError() {
         var run = Scripts.run();
         assertThrows(
                 LuaError.class,
@@ -89,7 +89,7 @@ final class EmbeddingTest {
     }
 
     @Test
-    void loopsTurnHotWhileTheyRun() {
+    void loopThatBecomesHotComputesTheSameResult() {
         assertEquals(
                 "50005000 5000 10000",
                 Scripts.eval("local n, m, t = 0, 0, {} for i = 1, 10000 do n = n + i if i % 2 == 0 then m = m + 1 end"

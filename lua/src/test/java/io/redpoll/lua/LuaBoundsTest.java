@@ -140,7 +140,7 @@ final class LuaBoundsTest {
                 "xpcall(error, function(message) if not message then error(s) end return message end)",
                 "load(function() error(s) end)",
             })
-    void messagesOfErrorsCountAsMemory(String call) {
+    void errorMessagesCountAsMemory(String call) {
         assertEquals(
                 "true",
                 Scripts.eval(
@@ -163,7 +163,7 @@ final class LuaBoundsTest {
 
     @Test
     @Timeout(60)
-    void whatAnErrorLeavesBehindDoesNotCount() {
+    void garbageOfFailedCallsDoesNotCount() {
         assertEquals(
                 "false true",
                 Scripts.eval(
@@ -198,7 +198,7 @@ final class LuaBoundsTest {
     }
 
     @Test
-    void aStoppedRunStaysStopped() {
+    void stoppedRunStaysStopped() {
         var run = Scripts.run();
         run.stop();
         var code = Scripts.compile("for i = 1, 2 do end return 1");
@@ -207,7 +207,7 @@ final class LuaBoundsTest {
     }
 
     @Test
-    void anInterruptionRunsOnTheThreadOfTheRun() {
+    void interruptActionRunsOnTheThreadOfTheRun() {
         var run = Scripts.run();
         var threads = new Thread[1];
         run.interrupt(() -> threads[0] = Thread.currentThread());
@@ -229,7 +229,7 @@ final class LuaBoundsTest {
     /// Compilation cannot be stopped, so its time must be proportional to the length of the source.
     @Test
     @Timeout(20)
-    void longTextsAreCompiledInProportionalTime() {
+    void longSourcesCompileInLinearTime() {
         var locals = new StringBuilder();
         for (int depth = 0; depth < 190; depth++) {
             locals.append("local function f() local ").append("a,".repeat(150)).append("a ");
@@ -258,7 +258,7 @@ final class LuaBoundsTest {
     }
 
     @Test
-    void resizingATableEarnsNoMemory() {
+    void resizingATableDoesNotBypassTheMemoryLimit() {
         assertOutOfMemory("""
                 local t = {}
                 for i = 1, 2e5 do t[1] = 1 t[2] = 1 t[1] = nil t[2] = nil t.x = 1 t.x = nil end

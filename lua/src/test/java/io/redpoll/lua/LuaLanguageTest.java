@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Programs and their results, interpreted and compiled. The results are those of redis-server 7.0.15.
 final class LuaLanguageTest {
-    private static void gives(String expected, String source) {
+    private static void assertResult(String expected, String source) {
         var text = LuaString.of(source.replace("\\n", "\n"));
         for (var form : Scripts.Form.values()) {
             assertEquals(expected, Scripts.evalBytes(Scripts.run(), text, form).toString(), form::name);
@@ -56,15 +56,15 @@ final class LuaLanguageTest {
                 "10000 | local function f(n) if n == 0 then return 0 end return 1 + f(n - 1) end return f(10000)",
                 "0 | local function f(n) if n == 0 then return 0 end return f(n - 1) end return f(100000)",
             })
-    void programsGiveResults(String expected, String source) {
-        gives(expected, source);
+    void programsReturnExpectedResults(String expected, String source) {
+        assertResult(expected, source);
     }
 
     /// Lua 5.1 mixes up the variables of such a loop. Version 5.3.4 has fixed that.
     @ParameterizedTest
     @ValueSource(strings = {"'extra'", "1, 2, 3", "unpack({1, 2})", "..."})
     void loopIgnoresExpressionsAfterTheThird(String extra) {
-        gives(
+        assertResult(
                 "5",
                 "local function f(...) for _ in next, {1}, nil, %s do local x = 5 for i = 1, 2 do i = {} end"
                                 .formatted(extra)
@@ -101,34 +101,34 @@ final class LuaLanguageTest {
                 "'=' expected near 'b' | a b",
                 "cannot use '...' outside a vararg function near '...' | local function f() return ... end",
             })
-    void errorsHaveTheWordsOfLua(String message, String source) {
-        gives("error: user_script:1: " + message, source);
+    void errorMessagesMatchLua(String message, String source) {
+        assertResult("error: user_script:1: " + message, source);
     }
 
     @Test
     void longNameIsTruncatedInAnError() {
         var shown = "x".repeat(LuaString.EXCERPT_BYTES_MAX);
-        gives(
+        assertResult(
                 "error: user_script:1: attempt to call field '" + shown + "' (a nil value)",
                 "local t = {} t." + shown + "y()");
     }
 
     @Test
-    void onlyCoroutinesYieldAndNotThroughTheHost() {
+    void yieldFailsOutsideCoroutineAndAcrossPcall() {
         String message = "attempt to yield across metamethod/C-call boundary";
-        gives("error: " + message, "coroutine.yield()");
-        gives("false " + message, "return coroutine.wrap(function() return pcall(coroutine.yield) end)()");
+        assertResult("error: " + message, "coroutine.yield()");
+        assertResult("false " + message, "return coroutine.wrap(function() return pcall(coroutine.yield) end)()");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"C stack overflow", "x", "{}"})
-    void handlersOfErrorsThatFailEndInAnErrorOfTheirOwn(String text) {
-        gives("false error in error handling", "return xpcall(error, function() error('" + text + "') end)");
+    void failingErrorHandlerRaisesErrorInErrorHandling(String text) {
+        assertResult("false error in error handling", "return xpcall(error, function() error('" + text + "') end)");
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
-    void bytesOfStringsAreKept(int length) {
+    void stringsAreBinarySafe(int length) {
         var source = LuaString.wrap(("return '" + "\u00ff".repeat(length) + "'").getBytes(StandardCharsets.ISO_8859_1));
         assertEquals(length, Scripts.evalBytes(Scripts.run(), source).length());
     }

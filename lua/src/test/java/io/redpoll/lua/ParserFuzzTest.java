@@ -82,20 +82,20 @@ final class ParserFuzzTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2})
-    void tokensInAnyOrder(long round) {
+    void randomTokensDoNotCrashTheEngine(long round) {
         var random = new Random(Seed.of(round));
         for (int i = 0; i < TEXTS; i++) {
             var text = new StringBuilder();
             for (int n = random.nextInt(40); n > 0; n--) {
                 text.append(PIECES[random.nextInt(PIECES.length)]).append(' ');
             }
-            runs(LuaString.of(text.toString()));
+            assertRunsOrFails(LuaString.of(text.toString()));
         }
     }
 
     @ParameterizedTest
     @ValueSource(longs = {3, 4})
-    void programsWithDamage(long round) {
+    void mutatedProgramsDoNotCrashTheEngine(long round) {
         var random = new Random(Seed.of(round));
         for (int i = 0; i < TEXTS / 10; i++) {
             byte[] text =
@@ -103,23 +103,23 @@ final class ParserFuzzTest {
             for (int n = 1 + random.nextInt(5); n > 0; n--) {
                 text[random.nextInt(text.length)] = (byte) random.nextInt(256);
             }
-            runs(LuaString.wrap(text));
+            assertRunsOrFails(LuaString.wrap(text));
         }
     }
 
     @ParameterizedTest
     @ValueSource(longs = {5, 6})
-    void anyBytes(long round) {
+    void randomBytesDoNotCrashTheEngine(long round) {
         var random = new Random(Seed.of(round));
         for (int i = 0; i < TEXTS; i++) {
             byte[] text = new byte[random.nextInt(60)];
             random.nextBytes(text);
-            runs(LuaString.wrap(text));
+            assertRunsOrFails(LuaString.wrap(text));
         }
     }
 
     /// The run is stopped at once, so that no program loops for ever.
-    private static void runs(LuaString text) {
+    private static void assertRunsOrFails(LuaString text) {
         var run = Scripts.run();
         run.stop();
         try {

@@ -147,7 +147,7 @@ final class RandomProgram {
                 }
                 text.append(" do\n");
                 block(2);
-                breakMaybe();
+                maybeBreak();
                 text.append("end\n");
             }
             case 7 -> {
@@ -157,7 +157,7 @@ final class RandomProgram {
                         .append(expression(1))
                         .append(") do\n");
                 text.append("emit(v)\n");
-                breakMaybe();
+                maybeBreak();
                 text.append("end\n");
             }
             case 8 -> {
@@ -169,7 +169,7 @@ final class RandomProgram {
                         .append(" < 3 do ");
                 text.append(counter).append(" = ").append(counter).append(" + 1\n");
                 block(2);
-                breakMaybe();
+                maybeBreak();
                 text.append("end\n");
             }
             case 9 -> {
@@ -290,7 +290,7 @@ final class RandomProgram {
                 variable() + pick(" + ", " - ", " * ") + variable());
     }
 
-    private void breakMaybe() {
+    private void maybeBreak() {
         if (random.nextInt(4) == 0) {
             text.append("if ").append(expression(1)).append(" then break end\n");
         }
@@ -391,22 +391,22 @@ final class RandomProgram {
     }
 
     private String table() {
-        var made = new StringBuilder("{");
+        var result = new StringBuilder("{");
         for (int i = random.nextInt(6); i > 0; i--) {
             switch (random.nextInt(5)) {
-                case 0 -> made.append(pick(NAMES)).append(" = ").append(random.nextInt(10));
+                case 0 -> result.append(pick(NAMES)).append(" = ").append(random.nextInt(10));
                 case 1 ->
-                    made.append('[').append(random.nextInt(20)).append("] = ").append(random.nextInt(10));
-                case 2 -> made.append("'").append(pick(NAMES)).append("'");
-                case 3 -> made.append(pick("nil", "true", "1.5"));
-                default -> made.append(random.nextInt(100));
+                    result.append('[').append(random.nextInt(20)).append("] = ").append(random.nextInt(10));
+                case 2 -> result.append("'").append(pick(NAMES)).append("'");
+                case 3 -> result.append(pick("nil", "true", "1.5"));
+                default -> result.append(random.nextInt(100));
             }
-            made.append(pick(", ", "; "));
+            result.append(pick(", ", "; "));
         }
         if (random.nextInt(6) == 0) {
-            made.append(pick("unpack({1, 2, nil, 4})", inVararg ? "..." : "nil", "(unpack({1, 2}))"));
+            result.append(pick("unpack({1, 2, nil, 4})", inVararg ? "..." : "nil", "(unpack({1, 2}))"));
         }
-        return made.append('}').toString();
+        return result.append('}').toString();
     }
 
     private String expressions(int deep) {
@@ -440,8 +440,8 @@ final class RandomProgram {
     }
 
     private String literalOperand() {
-        String made = literal();
-        return made.startsWith("function") || made.startsWith("{") ? "(" + made + ")" : made;
+        String result = literal();
+        return result.startsWith("function") || result.startsWith("{") ? "(" + result + ")" : result;
     }
 
     private String operation(String left, String right) {

@@ -66,9 +66,9 @@ public final class BitLibrary {
 
     private static void tohex(HostCall call) {
         int value = bits(call, 1);
-        int wanted = call.isAbsent(2) ? HEX_DIGITS : bits(call, 2);
-        int count = (int) Math.min(Math.abs((long) wanted), HEX_DIGITS);
-        String digits = wanted < 0 ? "0123456789ABCDEF" : "0123456789abcdef";
+        int requestedDigits = call.isAbsent(2) ? HEX_DIGITS : bits(call, 2);
+        int count = (int) Math.min(Math.abs((long) requestedDigits), HEX_DIGITS);
+        String digits = requestedDigits < 0 ? "0123456789ABCDEF" : "0123456789abcdef";
         byte[] text = new byte[count];
         for (int i = 0; i < count; i++) {
             text[i] = (byte) digits.charAt((value >>> (4 * (count - 1 - i))) & 0xf);

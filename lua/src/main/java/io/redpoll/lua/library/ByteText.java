@@ -22,10 +22,10 @@ final class ByteText {
     ByteText(LuaRun run, long capacity) {
         this.run = run;
         run.chargeAndHold(capacity);
-        this.bytes = new byte[fitting(capacity)];
+        this.bytes = new byte[checkedCapacity(capacity)];
     }
 
-    private static int fitting(long capacity) {
+    private static int checkedCapacity(long capacity) {
         if (capacity > CAPACITY_MAX) {
             throw new LuaError("not enough memory");
         }
@@ -88,7 +88,7 @@ final class ByteText {
             long capacity = Math.max(needed, Math.min(2L * bytes.length, CAPACITY_MAX));
             run.charge(capacity);
             run.hold(capacity - bytes.length);
-            bytes = Arrays.copyOf(bytes, fitting(capacity));
+            bytes = Arrays.copyOf(bytes, checkedCapacity(capacity));
         }
     }
 

@@ -10,7 +10,7 @@ final class FormatDirective {
 
     private final byte[] format;
     private int at;
-    private boolean isLeft;
+    private boolean isLeftAligned;
     private boolean hasPlus;
     private boolean hasSpace;
     private boolean isAlternate;
@@ -49,7 +49,7 @@ final class FormatDirective {
 
     private boolean skipFlag() {
         switch (peek()) {
-            case '-' -> isLeft = true;
+            case '-' -> isLeftAligned = true;
             case '+' -> hasPlus = true;
             case ' ' -> hasSpace = true;
             case '#' -> isAlternate = true;
@@ -97,12 +97,12 @@ final class FormatDirective {
     /// Formats `%c`. A zero byte ends the text, as in any C string.
     void character(ByteText out, int value) {
         int padding = Math.max(width - 1, 0);
-        if (!isLeft) {
+        if (!isLeftAligned) {
             out.fill(' ', padding);
         }
         if (value != 0) {
             out.add(value);
-            if (isLeft) {
+            if (isLeftAligned) {
                 out.fill(' ', padding);
             }
         }
@@ -116,11 +116,11 @@ final class FormatDirective {
             length++;
         }
         int padding = width - length;
-        if (!isLeft) {
+        if (!isLeftAligned) {
             out.fill(' ', padding);
         }
         out.add(value, 0, length);
-        if (isLeft) {
+        if (isLeftAligned) {
             out.fill(' ', padding);
         }
     }
@@ -164,15 +164,15 @@ final class FormatDirective {
     private void integer(ByteText out, String prefix, String digits) {
         String shown = precision == 0 && digits.equals("0") ? "" : digits;
         int zeros = Math.max(precision - shown.length(), 0);
-        if (hasZeros && !isLeft && !hasPrecision()) {
+        if (hasZeros && !isLeftAligned && !hasPrecision()) {
             zeros = width - prefix.length() - shown.length();
         }
         int padding = width - prefix.length() - Math.max(zeros, 0) - shown.length();
-        if (!isLeft) {
+        if (!isLeftAligned) {
             out.fill(' ', padding);
         }
         out.add(prefix).fill('0', zeros).add(shown);
-        if (isLeft) {
+        if (isLeftAligned) {
             out.fill(' ', padding);
         }
     }
@@ -186,7 +186,7 @@ final class FormatDirective {
             digits = digits.toUpperCase(java.util.Locale.ROOT);
         }
         int padding = width - sign.length() - digits.length();
-        if (isLeft) {
+        if (isLeftAligned) {
             out.add(sign).add(digits).fill(' ', padding);
         } else if (hasZeros && isFinite) {
             out.add(sign).fill('0', padding).add(digits);
@@ -204,17 +204,18 @@ final class FormatDirective {
         };
     }
 
-    private String general(double magnitude, int wanted) {
-        var digits = DecimalDigits.significant(magnitude, wanted);
+    private String general(double magnitude, int digitCount) {
+        var digits = DecimalDigits.significant(magnitude, digitCount);
         int exponent = digits.point() - 1;
-        if (exponent >= -4 && exponent < wanted) {
-            int places = wanted - 1 - exponent;
+        if (exponent >= -4 && exponent < digitCount) {
+            int places = digitCount - 1 - exponent;
             return plain(digits, isAlternate ? places : Math.clamp(digits.count() - digits.point(), 0, places));
         }
         // As in glibc: if only rounding makes the number too large for fixed-point notation, it is written with a point
         // but without decimal places.
-        boolean isLifted = exponent == wanted && magnitude < StrictMath.pow(10, wanted);
-        return scientific(digits, isAlternate && !isLifted ? wanted - 1 : Math.max(digits.count() - 1, 0));
+        boolean roundsUpToPowerOfTen = exponent == digitCount && magnitude < StrictMath.pow(10, digitCount);
+        return scientific(
+                digits, isAlternate && !roundsUpToPowerOfTen ? digitCount - 1 : Math.max(digits.count() - 1, 0));
     }
 
     private String plain(DecimalDigits digits, int places) {

@@ -34,13 +34,13 @@ public final class JsonLibrary {
         return new LibraryTable(run, 0)
                 .add("encode", this::encode)
                 .add("decode", this::decode)
-                .add("encode_sparse_array", call -> changing(call).sparseArray(call))
-                .add("encode_max_depth", call -> changing(call).encodeDepth(call))
-                .add("decode_max_depth", call -> changing(call).decodeDepth(call))
-                .add("encode_number_precision", call -> changing(call).precision(call))
-                .add("encode_keep_buffer", call -> changing(call).keepBuffer(call))
-                .add("encode_invalid_numbers", call -> changing(call).encodesInvalid(call))
-                .add("decode_invalid_numbers", call -> changing(call).decodesInvalid(call))
+                .add("encode_sparse_array", call -> settingsToChange(call).sparseArray(call))
+                .add("encode_max_depth", call -> settingsToChange(call).encodeDepth(call))
+                .add("decode_max_depth", call -> settingsToChange(call).decodeDepth(call))
+                .add("encode_number_precision", call -> settingsToChange(call).precision(call))
+                .add("encode_keep_buffer", call -> settingsToChange(call).keepBuffer(call))
+                .add("encode_invalid_numbers", call -> settingsToChange(call).encodesInvalid(call))
+                .add("decode_invalid_numbers", call -> settingsToChange(call).decodesInvalid(call))
                 .add("new", call -> call.push(new JsonLibrary(false).table(call.run())))
                 .add("null", LuaNull.VALUE)
                 .add("_NAME", run.string("cjson"))
@@ -53,7 +53,7 @@ public final class JsonLibrary {
     }
 
     /// The settings for a function that changes them if it has arguments.
-    private JsonSettings changing(HostCall call) {
+    private JsonSettings settingsToChange(HostCall call) {
         if (isShared && call.count() > 0 && call.run().pendingChange() == null) {
             call.run().setPendingChange(new Change(this, settings.copy()));
         }

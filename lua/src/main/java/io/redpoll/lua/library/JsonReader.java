@@ -17,7 +17,7 @@ final class JsonReader {
         final LuaTable table;
         final boolean isObject;
         int index = 1;
-        boolean isBegun;
+        boolean hasStarted;
 
         @Nullable
         Object key;
@@ -70,13 +70,13 @@ final class JsonReader {
             slots -= containers.pop().slots();
             return;
         }
-        if (container.isBegun) {
+        if (container.hasStarted) {
             if (tokens.type() != JsonTokens.Type.COMMA) {
                 throw expected(isObject ? "comma or object end" : "comma or array end");
             }
             tokens.next();
         }
-        container.isBegun = true;
+        container.hasStarted = true;
         readElement(container);
     }
 
@@ -98,8 +98,8 @@ final class JsonReader {
 
     private void readValue() {
         switch (tokens.type()) {
-            case STRING, NUMBER, BOOLEAN -> deliver(tokens.value());
-            case NULL -> deliver(LuaNull.VALUE);
+            case STRING, NUMBER, BOOLEAN -> addValue(tokens.value());
+            case NULL -> addValue(LuaNull.VALUE);
             case OBJECT_BEGIN -> begin(true);
             case ARRAY_BEGIN -> begin(false);
             default -> throw expected("value");
@@ -113,14 +113,14 @@ final class JsonReader {
             throw call.error("Found too many nested data structures (" + depth + ") at character " + tokens.position());
         }
         var container = new Container(new LuaTable(call.run(), 0, 0), isObject);
-        deliver(container.table);
+        addValue(container.table);
         containers.push(container);
         slots += container.slots();
     }
 
     /// Adds a value to the current container, or makes it the result. A table is added before it is filled, so that its
     /// memory counts.
-    private void deliver(@Nullable Object value) {
+    private void addValue(@Nullable Object value) {
         var parent = containers.peek();
         if (parent == null) {
             call.push(value);

@@ -36,10 +36,10 @@ final class JsonSettings {
         return convertsSparse != 0;
     }
 
-    /// Whether an array with `items` elements and the highest index `most` has too many holes. The multiplication
+    /// Whether an array with `items` elements and the highest index `max` has too many holes. The multiplication
     /// overflows as in C.
-    boolean isTooSparse(int most, int items) {
-        return sparseRatio > 0 && most > items * sparseRatio && most > sparseSafe;
+    boolean isTooSparse(int indexMax, int items) {
+        return sparseRatio > 0 && indexMax > items * sparseRatio && indexMax > sparseSafe;
     }
 
     int encodeDepth() {
@@ -101,19 +101,19 @@ final class JsonSettings {
         decodesInvalid = choice(call, 1, decodesInvalid, OFF_ON);
     }
 
-    private static void checkCount(HostCall call, int most) {
-        if (call.count() > most) {
-            throw call.argumentError(most + 1, "found too many arguments");
+    private static void checkCount(HostCall call, int max) {
+        if (call.count() > max) {
+            throw call.argumentError(max + 1, "found too many arguments");
         }
     }
 
     /// Returns and pushes the new value, or the old one if there is no argument.
-    private static int integer(HostCall call, int argument, int old, int least, int most) {
+    private static int integer(HostCall call, int argument, int old, int min, int max) {
         int value = old;
         if (call.at(argument) != null) {
             value = call.int32(argument);
-            if (value < least || value > most) {
-                throw call.argumentError(1, "expected integer between " + least + " and " + most);
+            if (value < min || value > max) {
+                throw call.argumentError(1, "expected integer between " + min + " and " + max);
             }
         }
         call.push((double) value);
@@ -122,10 +122,10 @@ final class JsonSettings {
 
     private static int choice(HostCall call, int argument, int old, String[] names) {
         int value = old;
-        var given = call.at(argument);
-        if (given instanceof Boolean flag) {
+        var option = call.at(argument);
+        if (option instanceof Boolean flag) {
             value = flag ? 1 : 0;
-        } else if (given != null) {
+        } else if (option != null) {
             value = indexOf(call, argument, names);
         }
         if (value < 2) {
@@ -137,10 +137,10 @@ final class JsonSettings {
     }
 
     private static int indexOf(HostCall call, int argument, String[] names) {
-        byte[] given = call.string(argument).bytes();
-        call.run().charge(4L * given.length); // the copies for the error
+        byte[] option = call.string(argument).bytes();
+        call.run().charge(4L * option.length); // the copies for the error
         String text =
-                new String(given, 0, LuaPattern.lengthOfText(given), java.nio.charset.StandardCharsets.ISO_8859_1);
+                new String(option, 0, LuaPattern.lengthOfText(option), java.nio.charset.StandardCharsets.ISO_8859_1);
         for (int i = 0; i < names.length; i++) {
             if (names[i].equals(text)) {
                 return i;

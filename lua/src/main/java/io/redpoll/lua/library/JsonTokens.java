@@ -22,10 +22,10 @@ final class JsonTokens {
         END("T_END"),
         ERROR("T_ERROR");
 
-        final String shown;
+        final String description;
 
-        Type(String shown) {
-            this.shown = shown;
+        Type(String description) {
+            this.description = description;
         }
     }
 
@@ -68,7 +68,7 @@ final class JsonTokens {
     }
 
     String description() {
-        return type == Type.ERROR ? errorText : type.shown;
+        return type == Type.ERROR ? errorText : type.description;
     }
 
     private int peek(int ahead) {
@@ -135,9 +135,9 @@ final class JsonTokens {
         return true;
     }
 
-    private void constant(Type found, @Nullable Object meaning, int length) {
+    private void constant(Type found, @Nullable Object constantValue, int length) {
         type = found;
-        value = meaning;
+        value = constantValue;
         at += length;
     }
 
@@ -152,10 +152,10 @@ final class JsonTokens {
             int second = peek(from + 1);
             return (second | 0x20) == 'x' || (second >= '0' && second <= '9');
         }
-        return first > '9' && (isAnyCase(from, "inf") || isAnyCase(from, "nan"));
+        return first > '9' && (matchesIgnoringCase(from, "inf") || matchesIgnoringCase(from, "nan"));
     }
 
-    private boolean isAnyCase(int from, String word) {
+    private boolean matchesIgnoringCase(int from, String word) {
         for (int i = 0; i < word.length(); i++) {
             if ((peek(from + i) | 0x20) != word.charAt(i)) {
                 return false;
@@ -281,9 +281,9 @@ final class JsonTokens {
             append(codePoint);
             return;
         }
-        int followers = codePoint < 0x800 ? 1 : codePoint < 0x10000 ? 2 : 3;
-        append((0xf80 >> followers) | (codePoint >> (6 * followers)));
-        for (int i = followers - 1; i >= 0; i--) {
+        int continuationBytes = codePoint < 0x800 ? 1 : codePoint < 0x10000 ? 2 : 3;
+        append((0xf80 >> continuationBytes) | (codePoint >> (6 * continuationBytes)));
+        for (int i = continuationBytes - 1; i >= 0; i--) {
             append(0x80 | ((codePoint >> (6 * i)) & 0x3f));
         }
     }

@@ -98,13 +98,13 @@ final class JsonWriter {
     }
 
     private void nextMember(Level level) {
-        int before = level.slot;
-        level.slot = level.table.nextSlot(before);
+        int previousSlot = level.slot;
+        level.slot = level.table.nextSlot(previousSlot);
         if (level.slot < 0) {
             end(level, '}');
             return;
         }
-        if (before >= 0) {
+        if (previousSlot >= 0) {
             text.add(',');
         }
         switch (level.table.keyAt(level.slot)) {
@@ -155,25 +155,25 @@ final class JsonWriter {
 
     /// The greatest index if all keys are whole numbers from 1 on, otherwise -1.
     private int itemCount(LuaTable table) {
-        int most = 0;
+        int indexMax = 0;
         int items = 0;
         for (int slot = table.nextSlot(-1); slot >= 0; slot = table.nextSlot(slot)) {
             call.run().checkpoint();
             if (!(table.keyAt(slot) instanceof Double key) || key < 1 || Math.floor(key) != key) {
                 return -1;
             }
-            if (key > most) {
-                most = StringFormat.toInt(key);
+            if (key > indexMax) {
+                indexMax = StringFormat.toInt(key);
             }
             items++;
         }
-        if (settings.isTooSparse(most, items)) {
+        if (settings.isTooSparse(indexMax, items)) {
             if (!settings.convertsSparse()) {
                 throw exception(table, "excessively sparse array");
             }
             return -1;
         }
-        return most;
+        return indexMax;
     }
 
     private LuaError exception(@Nullable Object value, String reason) {

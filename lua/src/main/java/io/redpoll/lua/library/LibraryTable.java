@@ -11,10 +11,10 @@ final class LibraryTable {
     private final LuaRun run;
     private final LuaTable table;
 
-    /// @param room the initial size of the table in the reference implementation
-    LibraryTable(LuaRun run, int room) {
+    /// @param capacity the initial size of the table in the reference implementation
+    LibraryTable(LuaRun run, int capacity) {
         this.run = run;
-        this.table = new LuaTable(run, 0, room);
+        this.table = new LuaTable(run, 0, capacity);
     }
 
     LibraryTable add(String name, HostFunction.Body body) {

@@ -61,13 +61,14 @@ public final class MathLibrary {
         return of(operator, LuaNumbers.MINUS_NOT_A_NUMBER);
     }
 
-    /// @param whereUndefined the NaN that the C library returns for an argument outside the function's domain. Its sign
+    /// @param undefinedResult the NaN that the C library returns for an argument outside the function's domain. Its
+    /// sign
     ///     matters, because scripts can print it
-    private static HostFunction.Body of(DoubleUnaryOperator operator, double whereUndefined) {
+    private static HostFunction.Body of(DoubleUnaryOperator operator, double undefinedResult) {
         return call -> {
             double x = call.number(1);
             double result = operator.applyAsDouble(x);
-            call.push(Double.isNaN(result) ? (Double.isNaN(x) ? x : whereUndefined) : result);
+            call.push(Double.isNaN(result) ? (Double.isNaN(x) ? x : undefinedResult) : result);
         };
     }
 
@@ -118,21 +119,21 @@ public final class MathLibrary {
     }
 
     private static void max(HostCall call) {
-        double most = call.number(1);
+        double max = call.number(1);
         for (int i = 2; i <= call.count(); i++) {
             double x = call.number(i);
-            most = x > most ? x : most;
+            max = x > max ? x : max;
         }
-        call.push(most);
+        call.push(max);
     }
 
     private static void min(HostCall call) {
-        double least = call.number(1);
+        double min = call.number(1);
         for (int i = 2; i <= call.count(); i++) {
             double x = call.number(i);
-            least = x < least ? x : least;
+            min = x < min ? x : min;
         }
-        call.push(least);
+        call.push(min);
     }
 
     private static void modf(HostCall call) {
@@ -143,23 +144,23 @@ public final class MathLibrary {
     }
 
     private void random(HostCall call) {
-        double drawn = random.next();
+        double fraction = random.next();
         switch (call.count()) {
-            case 0 -> call.push(drawn);
+            case 0 -> call.push(fraction);
             case 1 -> {
-                int most = call.int32(1);
-                if (most < 1) {
+                int max = call.int32(1);
+                if (max < 1) {
                     throw call.argumentError(1, "interval is empty");
                 }
-                call.push(Math.floor(drawn * most) + 1);
+                call.push(Math.floor(fraction * max) + 1);
             }
             case 2 -> {
-                int least = call.int32(1);
-                int most = call.int32(2);
-                if (least > most) {
+                int min = call.int32(1);
+                int max = call.int32(2);
+                if (min > max) {
                     throw call.argumentError(2, "interval is empty");
                 }
-                call.push(Math.floor(drawn * (most - least + 1)) + least);
+                call.push(Math.floor(fraction * (max - min + 1)) + min);
             }
             default -> throw call.error("wrong number of arguments");
         }

@@ -55,13 +55,13 @@ public final class MessagePackLibrary {
         if (offset > length) {
             throw call.error("Start offset " + (int) offset + " greater than input length " + length + ".");
         }
-        boolean isAll = limit == 0 && offset == 0;
+        boolean unpacksAll = limit == 0 && offset == 0;
         var reader = new MessagePackReader(call, packed.bytes(), (int) offset, arguments);
-        long most = isAll ? Integer.MAX_VALUE : limit;
-        for (int i = 0; i < most && reader.hasMore(); i++) {
+        long countMax = unpacksAll ? Integer.MAX_VALUE : limit;
+        for (int i = 0; i < countMax && reader.hasMore(); i++) {
             reader.pushNext();
         }
-        if (!isAll) {
+        if (!unpacksAll) {
             call.pushFirst(reader.hasMore() ? (double) reader.position() : -1.0);
         }
     }

@@ -16,17 +16,17 @@ final class MessagePackReader {
     private static final class Container {
         final LuaTable table;
         final boolean isMap;
-        long left;
+        long remaining;
         int nextIndex = 1;
         boolean hasKey;
 
         @Nullable
         Object key;
 
-        Container(LuaTable table, boolean isMap, long left) {
+        Container(LuaTable table, boolean isMap, long remaining) {
             this.table = table;
             this.isMap = isMap;
-            this.left = left;
+            this.remaining = remaining;
         }
 
         /// How many stack slots the reference implementation uses for this container while its next element is read.
@@ -62,7 +62,7 @@ final class MessagePackReader {
     void pushNext() {
         do {
             call.run().checkpoint();
-            need(1);
+            requireBytes(1);
             checkStack(TOO_MANY);
             read();
         } while (!containers.isEmpty());
@@ -75,7 +75,7 @@ final class MessagePackReader {
         }
     }
 
-    private void need(long count) {
+    private void requireBytes(long count) {
         if (packed.length - at < count) {
             throw call.error("Missing bytes in input.");
         }
@@ -123,7 +123,7 @@ final class MessagePackReader {
 
     /// Reads a big-endian number after the tag.
     private long operand(int count) {
-        need(count + 1L);
+        requireBytes(count + 1L);
         long value = 0;
         for (int i = 1; i <= count; i++) {
             value = value << 8 | (packed[at + i] & 0xff);
@@ -134,15 +134,15 @@ final class MessagePackReader {
 
     private void simple(@Nullable Object value) {
         at++;
-        deliver(value);
+        addValue(value);
     }
 
     private void string(long length) {
-        need(length + 1);
+        requireBytes(length + 1);
         call.run().chargeString(length);
         int from = at + 1;
         at = from + (int) length;
-        deliver(LuaString.copyOf(packed, from, at));
+        addValue(LuaString.copyOf(packed, from, at));
     }
 
     private void container(boolean isMap, long count) {
@@ -154,17 +154,17 @@ final class MessagePackReader {
         }
         slots--;
         if (count == 0) {
-            deliver(table);
+            addValue(table);
             return;
         }
-        link(table);
+        addToParent(table);
         var container = new Container(table, isMap, count);
         containers.push(container);
         slots += container.slots();
     }
 
     /// Adds a new table to its parent. If the parent is a map that waits for a key, the table is its key.
-    private void link(LuaTable table) {
+    private void addToParent(LuaTable table) {
         var parent = containers.peek();
         if (parent == null) {
             call.push(table);
@@ -188,7 +188,7 @@ final class MessagePackReader {
     }
 
     /// Adds a complete value to its container. If that completes the container, continues with the container's parent.
-    private void deliver(@Nullable Object value) {
+    private void addValue(@Nullable Object value) {
         Object complete = value;
         for (var parent = containers.peek(); parent != null; parent = containers.peek()) {
             slots -= parent.slots();
@@ -201,7 +201,7 @@ final class MessagePackReader {
             parent.table.put(call.run(), parent.isMap ? parent.key : Double.valueOf(parent.nextIndex++), complete);
             parent.hasKey = false;
             parent.key = null;
-            if (--parent.left > 0) {
+            if (--parent.remaining > 0) {
                 slots += parent.slots();
                 return;
             }

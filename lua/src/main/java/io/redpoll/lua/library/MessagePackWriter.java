@@ -64,7 +64,7 @@ final class MessagePackWriter {
 
     private void write(long whole) {
         if (whole >= 0) {
-            writeNatural(whole);
+            writeUnsigned(whole);
         } else if (whole >= -32) {
             text.add((int) whole);
         } else if (whole >= Byte.MIN_VALUE) {
@@ -78,7 +78,7 @@ final class MessagePackWriter {
         }
     }
 
-    private void writeNatural(long whole) {
+    private void writeUnsigned(long whole) {
         if (whole <= 0x7f) {
             text.add((int) whole);
         } else if (whole <= 0xff) {
@@ -107,16 +107,16 @@ final class MessagePackWriter {
     /// The number of keys if they are 1 to n, otherwise -1.
     private int countIfArray(LuaTable table) {
         int count = 0;
-        int most = 0;
+        int indexMax = 0;
         for (int slot = table.nextSlot(-1); slot >= 0; slot = table.nextSlot(slot)) {
             run.checkpoint();
             if (!(table.keyAt(slot) instanceof Double key) || key <= 0 || key.intValue() != key) {
                 return -1;
             }
-            most = Math.max(most, key.intValue());
+            indexMax = Math.max(indexMax, key.intValue());
             count++;
         }
-        return most == count ? count : -1;
+        return indexMax == count ? count : -1;
     }
 
     private void writeMap(LuaTable table, int level) {

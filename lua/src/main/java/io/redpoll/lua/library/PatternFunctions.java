@@ -29,12 +29,12 @@ final class PatternFunctions {
             return new LuaPattern(call.run(), source.bytes(), mayBeAnchored);
         }
         int hash = source.hashCode();
-        int place = (hash ^ hash >>> 7) & (CACHE_SIZE - 1);
-        var cached = cache[place];
+        int cacheIndex = (hash ^ hash >>> 7) & (CACHE_SIZE - 1);
+        var cached = cache[cacheIndex];
         if (cached == null || cached.mayBeAnchored != mayBeAnchored || !cached.source.equals(source)) {
             var pattern = new LuaPattern(call.run(), source.bytes(), mayBeAnchored);
             cached = new CachedPattern(source, mayBeAnchored, pattern);
-            cache[place] = cached;
+            cache[cacheIndex] = cached;
         }
         return cached.pattern;
     }
@@ -73,30 +73,30 @@ final class PatternFunctions {
         call.push(null);
     }
 
-    private static void findPlain(HostCall call, LuaString subject, LuaString sought, int start) {
-        int found = indexOf(call, subject.bytes(), sought.bytes(), start);
+    private static void findPlain(HostCall call, LuaString subject, LuaString needle, int start) {
+        int found = indexOf(call, subject.bytes(), needle.bytes(), start);
         if (found < 0) {
             call.push(null);
         } else {
             call.push(found + 1.0);
-            call.push((double) found + sought.length());
+            call.push((double) found + needle.length());
         }
     }
 
-    private static int indexOf(HostCall call, byte[] subject, byte[] sought, int start) {
-        if (sought.length == 0) {
+    private static int indexOf(HostCall call, byte[] subject, byte[] needle, int start) {
+        if (needle.length == 0) {
             return start;
         }
-        byte first = sought[0];
-        int last = subject.length - sought.length;
+        byte first = needle[0];
+        int last = subject.length - needle.length;
         int compared = 0;
         for (int at = start; at <= last; at++) {
             if (subject[at] == first) {
-                int same = Arrays.mismatch(subject, at, at + sought.length, sought, 0, sought.length);
-                if (same < 0) {
+                int mismatch = Arrays.mismatch(subject, at, at + needle.length, needle, 0, needle.length);
+                if (mismatch < 0) {
                     return at;
                 }
-                compared += same;
+                compared += mismatch;
             }
             if (++compared > BYTES_BETWEEN_CHECKPOINTS) {
                 call.run().checkpoint();
@@ -143,17 +143,17 @@ final class PatternFunctions {
     void gsub(HostCall call) {
         var subject = call.string(1);
         var source = call.string(2);
-        var given = call.at(3);
-        int most = call.int32(4, subject.length() + 1);
-        if (!(given instanceof Double
-                || given instanceof LuaString
-                || given instanceof LuaFunction
-                || given instanceof LuaTable)) {
+        var replacementValue = call.at(3);
+        int countMax = call.int32(4, subject.length() + 1);
+        if (!(replacementValue instanceof Double
+                || replacementValue instanceof LuaString
+                || replacementValue instanceof LuaFunction
+                || replacementValue instanceof LuaTable)) {
             throw call.argumentError(3, "string/function/table expected");
         }
         var pattern = pattern(call, source, true);
-        var replacement = new Replacement(call, subject, pattern, given);
-        int count = replacement.run(most);
+        var replacement = new Replacement(call, subject, pattern, replacementValue);
+        int count = replacement.run(countMax);
         call.push(replacement.text.toLuaString());
         call.push((double) count);
     }
@@ -163,19 +163,19 @@ final class PatternFunctions {
         private final HostCall call;
         private final byte[] subject;
         private final boolean isAnchored;
-        private final @Nullable Object given;
+        private final @Nullable Object replacementValue;
         /// The given string or number, null for a table or a function.
         private final @Nullable LuaString template;
         private final boolean isPlain;
         private final PatternMatch match;
         final ByteText text;
 
-        Replacement(HostCall call, LuaString subject, LuaPattern pattern, Object given) {
+        Replacement(HostCall call, LuaString subject, LuaPattern pattern, Object replacementValue) {
             this.call = call;
             this.subject = subject.bytes();
             this.isAnchored = pattern.isAnchored;
-            this.given = given;
-            this.template = call.run().asString(given);
+            this.replacementValue = replacementValue;
+            this.template = call.run().asString(replacementValue);
             this.isPlain = template != null && hasNoEscapes(template.bytes());
             this.match = new PatternMatch(call, subject, pattern);
             this.text = new ByteText(call.run(), subject.length() + 16L);
@@ -190,10 +190,10 @@ final class PatternFunctions {
             return true;
         }
 
-        int run(int most) {
+        int run(int countMax) {
             int count = 0;
             int at = 0;
-            while (count < most) {
+            while (count < countMax) {
                 int end = match.matchAt(at);
                 if (end >= 0) {
                     count++;
@@ -220,13 +220,13 @@ final class PatternFunctions {
             } else if (isPlain) {
                 text.add(template);
             } else {
-                addFilledIn(template.bytes(), start, end);
+                addExpanded(template.bytes(), start, end);
             }
         }
 
         /// Adds the template with its `%0` to `%9` replaced. A percent sign at the end of the template adds a zero
         /// byte.
-        private void addFilledIn(byte[] template, int start, int end) {
+        private void addExpanded(byte[] template, int start, int end) {
             call.run().checkpoint();
             int at = 0;
             while (at < template.length) {
@@ -257,9 +257,9 @@ final class PatternFunctions {
         }
 
         private @Nullable Object computed(int start, int end) {
-            return given instanceof LuaTable
-                    ? LuaCalls.index(call, given, match.value(0, start, end))
-                    : LuaCalls.callBack(call, given, match.captures(start, end));
+            return replacementValue instanceof LuaTable
+                    ? LuaCalls.index(call, replacementValue, match.value(0, start, end))
+                    : LuaCalls.callBack(call, replacementValue, match.captures(start, end));
         }
 
         private void addValue(@Nullable Object value) {

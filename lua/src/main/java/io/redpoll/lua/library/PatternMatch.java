@@ -46,7 +46,7 @@ final class PatternMatch {
     int matchAt(int start) {
         level = 0;
         depth = 0;
-        return walk(start, 0);
+        return matchFrom(start, 0);
     }
 
     private void step() {
@@ -56,16 +56,16 @@ final class PatternMatch {
         }
     }
 
-    private int walk(int start, int firstItem) {
+    private int matchFrom(int start, int firstItem) {
         if (++depth > DEPTH_MAX) {
             throw call.error("pattern too complex");
         }
-        int result = walkItems(start, firstItem);
+        int result = matchItems(start, firstItem);
         depth--;
         return result;
     }
 
-    private int walkItems(int start, int firstItem) {
+    private int matchItems(int start, int firstItem) {
         int at = start;
         int item = firstItem;
         while (true) {
@@ -88,25 +88,25 @@ final class PatternMatch {
                 }
                 case LuaPattern.BALANCE -> at = balanced(at, values[item]);
                 case LuaPattern.FRONTIER -> at = isFrontier(at, values[item]) ? at : NONE;
-                case LuaPattern.REFERENCE -> at = repeated(at, values[item] - '1');
+                case LuaPattern.REFERENCE -> at = matchBackReference(at, values[item] - '1');
                 case LuaPattern.MALFORMED -> throw call.error(pattern.errorText);
                 default -> {
                     switch (repeats[item]) {
                         case 0 -> at = matches(at, item) ? at + 1 : NONE;
                         case '?' -> {
-                            int found = matches(at, item) ? walk(at + 1, item + 1) : NONE;
+                            int found = matches(at, item) ? matchFrom(at + 1, item + 1) : NONE;
                             if (found != NONE) {
                                 return found;
                             }
                         }
                         case '*' -> {
-                            return most(at, item);
+                            return matchGreedy(at, item);
                         }
                         case '+' -> {
-                            return matches(at, item) ? most(at + 1, item) : NONE;
+                            return matches(at, item) ? matchGreedy(at + 1, item) : NONE;
                         }
                         default -> {
-                            return fewest(at, item);
+                            return matchLazy(at, item);
                         }
                     }
                 }
@@ -134,14 +134,14 @@ final class PatternMatch {
         return (sets[set + (c >> 6)] >>> c & 1) != 0;
     }
 
-    private int most(int from, int item) {
+    private int matchGreedy(int from, int item) {
         int at = from;
         while (matches(at, item)) {
             step();
             at++;
         }
         for (; at >= from; at--) {
-            int found = walk(at, item + 1);
+            int found = matchFrom(at, item + 1);
             if (found != NONE) {
                 return found;
             }
@@ -149,9 +149,9 @@ final class PatternMatch {
         return NONE;
     }
 
-    private int fewest(int from, int item) {
+    private int matchLazy(int from, int item) {
         for (int at = from; ; at++) {
-            int found = walk(at, item + 1);
+            int found = matchFrom(at, item + 1);
             if (found != NONE) {
                 return found;
             }
@@ -195,7 +195,7 @@ final class PatternMatch {
         starts[level] = at;
         lengths[level] = length;
         level++;
-        int found = walk(at, next);
+        int found = matchFrom(at, next);
         if (found == NONE) {
             level--;
         }
@@ -211,14 +211,14 @@ final class PatternMatch {
             throw call.error("invalid pattern capture");
         }
         lengths[capture] = at - starts[capture];
-        int found = walk(at, next);
+        int found = matchFrom(at, next);
         if (found == NONE) {
             lengths[capture] = UNFINISHED;
         }
         return found;
     }
 
-    private int repeated(int at, int capture) {
+    private int matchBackReference(int at, int capture) {
         if (capture < 0 || capture >= level || lengths[capture] == UNFINISHED) {
             throw call.error("invalid capture index");
         }
@@ -257,9 +257,9 @@ final class PatternMatch {
         return LuaString.copyOf(subject, from, to);
     }
 
-    /// Pushes the captures of the last match. If there are none, pushes the match itself, if `orWhole` is set.
-    void pushCaptures(int start, int end, boolean orWhole) {
-        int count = level == 0 && orWhole ? 1 : level;
+    /// Pushes the captures of the last match. If there are none, pushes the match itself, if `defaultsToMatch` is set.
+    void pushCaptures(int start, int end, boolean defaultsToMatch) {
+        int count = level == 0 && defaultsToMatch ? 1 : level;
         if (!call.reserve(count)) {
             throw call.error("stack overflow (too many captures)");
         }

@@ -6,13 +6,13 @@ import java.util.concurrent.atomic.AtomicLong;
 ///
 /// Redis has one sequence for the whole process, which continues from script to script. Any thread may use it.
 public final class RandomSequence {
-    private static final long START = 0x1234_ABCD_330EL;
+    private static final long INITIAL_STATE = 0x1234_ABCD_330EL;
     private static final long SEED_LOW = 0x330E;
-    private static final long FACTOR = 0x5_DEEC_E66DL;
-    private static final long SUMMAND = 0xB;
+    private static final long MULTIPLIER = 0x5_DEEC_E66DL;
+    private static final long INCREMENT = 0xB;
     private static final long MASK = (1L << 48) - 1;
 
-    private final AtomicLong state = new AtomicLong(START);
+    private final AtomicLong state = new AtomicLong(INITIAL_STATE);
 
     void seed(int seed) {
         state.set(((seed & 0xffff_ffffL) << 16) | SEED_LOW);
@@ -20,7 +20,7 @@ public final class RandomSequence {
 
     /// The next number, from 0 to below 1.
     double next() {
-        long now = state.updateAndGet(before -> (before * FACTOR + SUMMAND) & MASK);
-        return (double) ((now >>> 17) % Integer.MAX_VALUE) / Integer.MAX_VALUE;
+        long nextState = state.updateAndGet(before -> (before * MULTIPLIER + INCREMENT) & MASK);
+        return (double) ((nextState >>> 17) % Integer.MAX_VALUE) / Integer.MAX_VALUE;
     }
 }

@@ -43,8 +43,8 @@ public final class StringLibrary {
     }
 
     /// Converts a position that counts from the end if it is negative; 0 if it is before the start.
-    static long position(long given, long length) {
-        return given >= 0 ? given : Math.max(given + length + 1, 0);
+    static long position(long position, long length) {
+        return position >= 0 ? position : Math.max(position + length + 1, 0);
     }
 
     private static void bytes(HostCall call) {

@@ -94,17 +94,17 @@ final class StructFormat {
     }
 
     /// Applies an option of byte order or alignment; any other option is an error.
-    void control() {
+    void applyLayoutOption() {
         switch (option) {
             case ' ' -> {}
             case '>' -> isBigEndian = true;
             case '<' -> isBigEndian = false;
             case '!' -> {
-                int wanted = number(DEFAULT_ALIGNMENT);
-                if (Integer.bitCount(wanted) != 1) {
-                    throw call.error("alignment " + wanted + " is not a power of 2");
+                int newAlignment = number(DEFAULT_ALIGNMENT);
+                if (Integer.bitCount(newAlignment) != 1) {
+                    throw call.error("alignment " + newAlignment + " is not a power of 2");
                 }
-                alignment = wanted;
+                alignment = newAlignment;
             }
             default -> throw invalidOption();
         }

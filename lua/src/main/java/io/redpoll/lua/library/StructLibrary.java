@@ -40,7 +40,7 @@ public final class StructLibrary {
                     text.addInteger(bits, size, format.isBigEndian());
                 }
                 case 'c', 's' -> {
-                    checkGiven(call, argument, "string");
+                    requireArgument(call, argument, "string");
                     var string = call.string(argument++);
                     size = size == 0 ? string.length() : size;
                     if (string.length() < size) {
@@ -52,7 +52,7 @@ public final class StructLibrary {
                         size++;
                     }
                 }
-                default -> format.control();
+                default -> format.applyLayoutOption();
             }
             total += padding + (long) size;
         }
@@ -60,12 +60,12 @@ public final class StructLibrary {
     }
 
     private static double number(HostCall call, int argument) {
-        checkGiven(call, argument, "number");
+        requireArgument(call, argument, "number");
         return call.number(argument);
     }
 
     /// Raises the C library's error for a missing argument, which says that nil was given.
-    private static void checkGiven(HostCall call, int argument, String type) {
+    private static void requireArgument(HostCall call, int argument, String type) {
         if (argument == call.count() + 1) {
             throw call.argumentError(argument, type + " expected, got nil");
         }
@@ -123,7 +123,7 @@ public final class StructLibrary {
                 pushText(call, bytes, at, end);
                 size = end + 1 - at;
             }
-            default -> format.control();
+            default -> format.applyLayoutOption();
         }
         return size;
     }
@@ -182,7 +182,7 @@ public final class StructLibrary {
                 throw call.argumentError(1, "option 'c0' has no fixed size");
             }
             if (!isLetterOrDigit(option)) {
-                format.control();
+                format.applyLayoutOption();
             }
             position += format.size();
         }

@@ -65,11 +65,11 @@ public final class TableLibrary {
                 call.push(result);
                 return;
             }
-            int same = table.slotOf(key);
-            if (same < 0) {
+            int currentSlot = table.slotOf(key);
+            if (currentSlot < 0) {
                 throw new LuaError("invalid key to 'next'");
             }
-            slot = table.nextSlot(same);
+            slot = table.nextSlot(currentSlot);
         }
     }
 
@@ -88,14 +88,14 @@ public final class TableLibrary {
 
     private static void maxn(HostCall call) {
         var table = call.table(1);
-        double most = 0;
+        double max = 0;
         for (int slot = table.nextSlot(-1); slot >= 0; slot = table.nextSlot(slot)) {
             call.run().checkpoint();
-            if (table.keyAt(slot) instanceof Double key && key > most) {
-                most = key;
+            if (table.keyAt(slot) instanceof Double key && key > max) {
+                max = key;
             }
         }
-        call.push(most);
+        call.push(max);
     }
 
     private static void insert(HostCall call) {

@@ -13,24 +13,24 @@ import org.jspecify.annotations.Nullable;
 final class TableSort {
     private final HostCall call;
     private final LuaTable table;
-    private final @Nullable LuaFunction order;
+    private final @Nullable LuaFunction comparator;
 
-    private TableSort(HostCall call, LuaTable table, @Nullable LuaFunction order) {
+    private TableSort(HostCall call, LuaTable table, @Nullable LuaFunction comparator) {
         this.call = call;
         this.table = table;
-        this.order = order;
+        this.comparator = comparator;
     }
 
     static void sort(HostCall call) {
         var table = call.table(1);
         int count = table.length();
-        var order = call.at(2) == null ? null : call.function(2);
-        new TableSort(call, table, order).sort(1, count);
+        var comparator = call.at(2) == null ? null : call.function(2);
+        new TableSort(call, table, comparator).sort(1, count);
     }
 
     private boolean isLess(@Nullable Object a, @Nullable Object b) {
         call.run().checkpoint();
-        if (order != null) {
+        if (comparator != null) {
             return isLessByScript(a, b);
         }
         if (a instanceof Double x && b instanceof Double y) {
@@ -46,8 +46,9 @@ final class TableSort {
     private boolean isLessByScript(@Nullable Object a, @Nullable Object b) {
         call.push(a);
         call.push(b);
-        boolean isLess =
-                order == null ? LuaCalls.isLess(call, a, b) : LuaValues.isTrue(LuaCalls.callBack(call, order, a, b));
+        boolean isLess = comparator == null
+                ? LuaCalls.isLess(call, a, b)
+                : LuaValues.isTrue(LuaCalls.callBack(call, comparator, a, b));
         call.pop();
         call.pop();
         return isLess;
@@ -70,13 +71,13 @@ final class TableSort {
             if (high - low == 2) {
                 return;
             }
-            int border = partition(low, middle, high);
-            if (border - low < high - border) {
-                sort(low, border - 1);
-                low = border + 1;
+            int pivotIndex = partition(low, middle, high);
+            if (pivotIndex - low < high - pivotIndex) {
+                sort(low, pivotIndex - 1);
+                low = pivotIndex + 1;
             } else {
-                sort(border + 1, high);
-                high = border - 1;
+                sort(pivotIndex + 1, high);
+                high = pivotIndex - 1;
             }
         }
     }
@@ -110,39 +111,39 @@ final class TableSort {
         var pivot = table.get(middle);
         set(middle, table.get(high - 1));
         set(high - 1, pivot);
-        int up = low;
-        int down = high - 1;
+        int left = low;
+        int right = high - 1;
         while (true) {
-            var atUp = table.get(++up);
-            while (isLess(atUp, pivot)) {
-                if (up > high) {
-                    throw wrongOrder();
+            var leftValue = table.get(++left);
+            while (isLess(leftValue, pivot)) {
+                if (left > high) {
+                    throw invalidOrderError();
                 }
-                atUp = table.get(++up);
+                leftValue = table.get(++left);
             }
-            call.push(atUp); // so that its memory counts
-            var atDown = table.get(--down);
-            while (isLess(pivot, atDown)) {
-                if (down < low) {
-                    throw wrongOrder();
+            call.push(leftValue); // so that its memory counts
+            var rightValue = table.get(--right);
+            while (isLess(pivot, rightValue)) {
+                if (right < low) {
+                    throw invalidOrderError();
                 }
-                atDown = table.get(--down);
+                rightValue = table.get(--right);
             }
             call.pop();
-            if (down < up) {
+            if (right < left) {
                 break;
             }
-            set(up, atDown);
-            set(down, atUp);
+            set(left, rightValue);
+            set(right, leftValue);
         }
         var last = table.get(high - 1);
-        var atBorder = table.get(up);
-        set(high - 1, atBorder);
-        set(up, last);
-        return up;
+        var displaced = table.get(left);
+        set(high - 1, displaced);
+        set(left, last);
+        return left;
     }
 
-    private RuntimeException wrongOrder() {
+    private RuntimeException invalidOrderError() {
         return call.error("invalid order function for sorting");
     }
 }

@@ -33,7 +33,7 @@ final class Comparison {
                 .toList();
     }
 
-    static List<String> here(List<String> programs) {
+    static List<String> onRedpoll(List<String> programs) {
         var run = Scripts.run(LuaRun.MEMORY_MAX, bytes(programs));
         var results = Scripts.compile(SCRIPT).execute(run);
         var table = (LuaTable) Objects.requireNonNull(results[0]);

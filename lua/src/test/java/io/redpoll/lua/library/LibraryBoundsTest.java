@@ -101,7 +101,7 @@ final class LibraryBoundsTest {
 
     @Test
     @Timeout(30)
-    void lengthsInInputAreNotBelieved() {
+    void lengthsInInputAreNotTrusted() {
         for (String packed : List.of(
                 "\\219\\255\\255\\255\\255",
                 "\\221\\255\\255\\255\\255",

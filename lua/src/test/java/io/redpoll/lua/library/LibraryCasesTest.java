@@ -35,13 +35,13 @@ class LibraryCasesTest {
     }
 
     @Test
-    void librariesDoAsRedisDid() {
-        assertSame(cases(), expected(), Comparison.here(cases()));
+    void librariesMatchRecordedResults() {
+        assertSame(cases(), expected(), Comparison.onRedpoll(cases()));
     }
 
     @Test
     @Needs(REAL_SERVER)
-    void recordedResultsAreThoseOfRedis() throws IOException, InterruptedException {
+    void recordedResultsMatchRedis() throws IOException, InterruptedException {
         try (var redis = RedisScripts.start()) {
             assertSame(cases(), expected(), Comparison.onRedis(redis, cases()));
         }

@@ -20,7 +20,7 @@ final class LibraryDifferentialTest {
 
     @Test
     @Needs(REAL_SERVER)
-    void libraryCallsGiveWhatTheyGiveOnRedis() throws IOException, InterruptedException {
+    void randomLibraryCallsMatchRedis() throws IOException, InterruptedException {
         try (var redis = RedisScripts.start()) {
             for (long seed = SEED; seed < SEED + PROGRAMS; seed += BATCH) {
                 compare(redis, seed);
@@ -35,7 +35,7 @@ final class LibraryDifferentialTest {
                 .map("return loadstring('?', '%sa\\0b')"::formatted)
                 .toList();
         try (var redis = RedisScripts.start()) {
-            assertEquals(Comparison.onRedis(redis, programs), Comparison.here(programs));
+            assertEquals(Comparison.onRedis(redis, programs), Comparison.onRedpoll(programs));
         }
     }
 
@@ -44,7 +44,7 @@ final class LibraryDifferentialTest {
                 .mapToObj(LibraryProgram::of)
                 .toList();
         var expected = Comparison.onRedis(redis, programs);
-        var actual = Comparison.here(programs);
+        var actual = Comparison.onRedpoll(programs);
         for (int i = 0; i < BATCH; i++) {
             assertEquals(expected.get(i), actual.get(i), "seed " + (firstSeed + i) + "\n" + programs.get(i));
         }

@@ -92,7 +92,7 @@ final class LibraryFuzzTest {
 
     @Test
     @Timeout(120)
-    void onlyErrorsOfTheScriptComeOut() {
+    void randomCallsThrowOnlyLuaErrors() {
         collectFunctions();
         try (var watch = Executors.newSingleThreadScheduledExecutor()) {
             var interruption = watch.scheduleAtFixedRate(

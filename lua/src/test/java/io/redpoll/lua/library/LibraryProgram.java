@@ -328,11 +328,11 @@ final class LibraryProgram {
     }
 
     private String of(String alphabet, int longest) {
-        var made = new StringBuilder();
+        var result = new StringBuilder();
         for (int i = random.nextInt(longest + 1); i > 0; i--) {
-            made.append(alphabet.charAt(random.nextInt(alphabet.length())));
+            result.append(alphabet.charAt(random.nextInt(alphabet.length())));
         }
-        return made.toString();
+        return result.toString();
     }
 
     private String string() {
@@ -349,33 +349,34 @@ final class LibraryProgram {
     }
 
     private String pattern() {
-        var made = new StringBuilder(random.nextInt(6) == 0 ? "^" : "");
+        var result = new StringBuilder(random.nextInt(6) == 0 ? "^" : "");
         int repeats = 3;
         int open = 0;
         for (int i = 1 + random.nextInt(5); i > 0; i--) {
             switch (random.nextInt(14)) {
                 case 0 -> {
-                    made.append('(');
+                    result.append('(');
                     open++;
                 }
                 case 1 -> {
-                    made.append(open > 0 || random.nextInt(8) == 0 ? ")" : "()");
+                    result.append(open > 0 || random.nextInt(8) == 0 ? ")" : "()");
                     open--;
                 }
                 case 2 ->
-                    made.append(pick("%1", "%2", "%b()", "%bab", "%f[%w]", "%f[^a]", "%0", "%b", "%f", "%", "[", "[^"));
+                    result.append(
+                            pick("%1", "%2", "%b()", "%bab", "%f[%w]", "%f[^a]", "%0", "%b", "%f", "%", "[", "[^"));
                 default -> {
-                    made.append(single());
+                    result.append(single());
                     if (repeats-- > 0) {
-                        made.append(pick("", "", "*", "+", "-", "?"));
+                        result.append(pick("", "", "*", "+", "-", "?"));
                     }
                 }
             }
         }
         for (; open > 0 && random.nextInt(12) > 0; open--) {
-            made.append(')');
+            result.append(')');
         }
-        return made.append(random.nextInt(8) == 0 ? "$" : "").toString();
+        return result.append(random.nextInt(8) == 0 ? "$" : "").toString();
     }
 
     private String single() {
@@ -401,35 +402,35 @@ final class LibraryProgram {
     }
 
     private String format() {
-        var made = new StringBuilder();
+        var result = new StringBuilder();
         for (int i = 1 + random.nextInt(2); i > 0; i--) {
-            made.append(of("ab ", 2)).append('%').append(of("-+ #0", 3));
+            result.append(of("ab ", 2)).append('%').append(of("-+ #0", 3));
             if (random.nextBoolean()) {
-                made.append(random.nextInt(random.nextInt(20) == 0 ? 200 : 30));
+                result.append(random.nextInt(random.nextInt(20) == 0 ? 200 : 30));
             }
             if (random.nextInt(3) == 0) {
-                made.append('.').append(pick("", "0", "1", "2", "3", "5", "10", "14", "17", "20", "40", "100"));
+                result.append('.').append(pick("", "0", "1", "2", "3", "5", "10", "14", "17", "20", "40", "100"));
             }
-            made.append("cdiouxXeEfgGqsddsgf%ayn".charAt(random.nextInt(23)));
+            result.append("cdiouxXeEfgGqsddsgf%ayn".charAt(random.nextInt(23)));
         }
-        return made.toString();
+        return result.toString();
     }
 
     private String table(int depth) {
-        var made = new StringBuilder("{");
+        var result = new StringBuilder("{");
         for (int i = random.nextInt(6); i > 0; i--) {
             switch (random.nextInt(6)) {
-                case 0 -> made.append(pick("a", "b", "key", "n", "x1")).append('=');
+                case 0 -> result.append(pick("a", "b", "key", "n", "x1")).append('=');
                 case 1 ->
-                    made.append('[')
+                    result.append('[')
                             .append(pick("1", "2", "3", "5", "8", "0", "-1", "1.5", "'1'", "true", "100", "2^40"))
                             .append("]=");
                 default -> {}
             }
-            made.append(depth > 0 && random.nextInt(4) == 0 ? table(depth - 1) : simple())
+            result.append(depth > 0 && random.nextInt(4) == 0 ? table(depth - 1) : simple())
                     .append(',');
         }
-        return made.append('}').toString();
+        return result.append('}').toString();
     }
 
     private String simple() {
@@ -442,23 +443,24 @@ final class LibraryProgram {
     }
 
     private String list(boolean isOfStrings) {
-        var made = new StringBuilder("{");
+        var result = new StringBuilder("{");
         for (int i = random.nextInt(14); i > 0; i--) {
             boolean isOther = random.nextInt(25) == 0;
-            made.append(isOther ? simple() : isOfStrings ? quoted(of("abc12", 3)) : String.valueOf(random.nextInt(30)));
-            made.append(',');
+            result.append(
+                    isOther ? simple() : isOfStrings ? quoted(of("abc12", 3)) : String.valueOf(random.nextInt(30)));
+            result.append(',');
         }
-        return made.append('}').toString();
+        return result.append('}').toString();
     }
 
     private String json() {
-        String made = jsonValue(3);
-        for (int i = random.nextInt(3) == 0 ? 1 + random.nextInt(2) : 0; i > 0 && !made.isEmpty(); i--) {
-            int at = random.nextInt(made.length());
+        String result = jsonValue(3);
+        for (int i = random.nextInt(3) == 0 ? 1 + random.nextInt(2) : 0; i > 0 && !result.isEmpty(); i--) {
+            int at = random.nextInt(result.length());
             String inserted = random.nextBoolean() ? "" : of("[]{},:\"\\u0nte1.-+ \0\200", 1);
-            made = made.substring(0, at) + inserted + made.substring(at + random.nextInt(2));
+            result = result.substring(0, at) + inserted + result.substring(at + random.nextInt(2));
         }
-        return made;
+        return result;
     }
 
     private String jsonValue(int depth) {
@@ -500,22 +502,22 @@ final class LibraryProgram {
                                 "\\\"")
                         + "\"";
             case 6, 7 -> {
-                var made = new StringBuilder("[");
+                var result = new StringBuilder("[");
                 for (int i = random.nextInt(4); i > 0; i--) {
-                    made.append(pick("", " ")).append(jsonValue(depth - 1)).append(i > 1 ? "," : "");
+                    result.append(pick("", " ")).append(jsonValue(depth - 1)).append(i > 1 ? "," : "");
                 }
-                yield made.append(']').toString();
+                yield result.append(']').toString();
             }
             default -> {
-                var made = new StringBuilder("{");
+                var result = new StringBuilder("{");
                 for (int i = random.nextInt(4); i > 0; i--) {
-                    made.append('"')
+                    result.append('"')
                             .append(of("abk", 2))
                             .append("\":")
                             .append(jsonValue(depth - 1))
                             .append(i > 1 ? "," : "");
                 }
-                yield made.append('}').toString();
+                yield result.append('}').toString();
             }
         };
     }
@@ -530,21 +532,21 @@ final class LibraryProgram {
     }
 
     private String structure() {
-        var made = new StringBuilder();
+        var result = new StringBuilder();
         for (int i = 1 + random.nextInt(4); i > 0; i--) {
-            made.append(pick(
+            result.append(pick(
                     "b", "B", "h", "H", "i", "I", "l", "L", "T", "f", "d", "s", "x", "c3", "c0", "c", "i3", "I8", "i16",
                     ">", "<", "!", "!4", " ", "!2", "z", "i33", "!3", "Bc0", "hc0"));
         }
-        return made.toString();
+        return result.toString();
     }
 
     private String bytes(int longest) {
-        var made = new StringBuilder();
+        var result = new StringBuilder();
         for (int i = random.nextInt(longest + 1); i > 0; i--) {
-            made.append((char) (random.nextInt(3) == 0 ? random.nextInt(4) : random.nextInt(256)));
+            result.append((char) (random.nextInt(3) == 0 ? random.nextInt(4) : random.nextInt(256)));
         }
-        return quoted(made.toString());
+        return quoted(result.toString());
     }
 
     private String pick(String... choices) {
