@@ -64,11 +64,11 @@ final class AcceptedCodeQuota implements MemoryQuota {
         long formerGrantBytes = grant.bytes();
         grant.resize(slotBytes);
         for (int retries = 0; retries < RETRIES; retries++) {
-            boolean isAlone = HeapBudget.COMMANDS.usedBytes() <= bytes;
+            boolean isOnlyUser = HeapBudget.COMMANDS.usedBytes() <= bytes;
             if (MeasuredHeap.hasRoom(newBytes)) {
                 return true;
             }
-            if (isAlone) {
+            if (isOnlyUser) {
                 break;
             }
             LockSupport.parkNanos(RETRY_NS);

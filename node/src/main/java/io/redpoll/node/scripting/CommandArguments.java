@@ -21,7 +21,7 @@ final class CommandArguments {
     private static final int ARGUMENT_BYTES = 40;
 
     private final RespWriter text = new RespWriter(ByteBufAllocator.DEFAULT);
-    private final MemoryReservation room = new MemoryReservation(MemoryCeiling.PROCESS);
+    private final MemoryReservation reservation = new MemoryReservation(MemoryCeiling.PROCESS);
     private Slice[] slices = new Slice[16];
     private int[] offsets = new int[16];
 
@@ -30,7 +30,7 @@ final class CommandArguments {
             if (bytes > Slice.VALUE_BYTES_MAX) {
                 throw CommandException.TEXT_TOO_LONG;
             }
-            if (!room.tryRenew(bytes)) {
+            if (!reservation.tryRenew(bytes)) {
                 throw CommandException.NEEDS_TOO_MUCH;
             }
         });
@@ -41,7 +41,7 @@ final class CommandArguments {
     ///
     /// @return false if an argument is neither a string nor a number
     /// @throws CommandException if the arguments together are too long
-    boolean layOut(HostCall call) {
+    boolean tryCopyFrom(HostCall call) {
         int count = call.count();
         if (count >= KEPT_MAX) {
             call.run().chargeAndHold((long) ARGUMENT_BYTES * count);
@@ -57,7 +57,7 @@ final class CommandArguments {
                 }
             }
         }
-        room.close();
+        reservation.close();
         offsets[count] = text.size();
         for (int i = 0; i < count; i++) {
             slices[i].point(text.address() + offsets[i], offsets[i + 1] - offsets[i]);
@@ -71,7 +71,7 @@ final class CommandArguments {
     }
 
     void clear() {
-        room.close();
+        reservation.close();
         text.clear();
         if (slices.length > KEPT_MAX) {
             Arrays.fill(slices, KEPT_MAX, slices.length, slices[0]); // the last call still refers to this array
@@ -85,10 +85,10 @@ final class CommandArguments {
             return;
         }
         int old = slices.length;
-        int room = Math.max(count, Math.min(old * 2, KEPT_MAX));
-        slices = Arrays.copyOf(slices, room);
-        offsets = Arrays.copyOf(offsets, room);
-        for (int i = old; i < room; i++) {
+        int reservation = Math.max(count, Math.min(old * 2, KEPT_MAX));
+        slices = Arrays.copyOf(slices, reservation);
+        offsets = Arrays.copyOf(offsets, reservation);
+        for (int i = old; i < reservation; i++) {
             slices[i] = new Slice();
         }
     }

@@ -92,7 +92,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with what the script returns.
     void evalsha(Call call) {
-        run(call, known(call), false);
+        run(call, cachedScript(call), false);
     }
 
     final Command evalshaRo = reads(
@@ -107,7 +107,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with what the script returns.
     void evalshaRo(Call call) {
-        run(call, known(call), true);
+        run(call, cachedScript(call), true);
     }
 
     /// If the script is long and not cached yet, compiles it on a worker thread, before any lock is taken. A short
@@ -117,12 +117,12 @@ public final class EvalCommands implements Family {
         if (text.length() <= ScriptCache.COMPILED_ON_LOOP_BYTES_MAX) {
             return call.command().handler;
         }
-        var known = cache.withText(call, text);
-        if (known == null && call.mayMove()) {
+        var cached = cache.withText(call, text);
+        if (cached == null && call.mayMove()) {
             call.control().monitored(call);
             throw OffloadException.INSTANCE;
         }
-        var script = known == null ? cache.evaluate(call, text) : known;
+        var script = cached == null ? cache.evaluate(call, text) : cached;
         return running -> run(running, script, mustRead);
     }
 
@@ -139,7 +139,7 @@ public final class EvalCommands implements Family {
         return script == null || !script.flags.noWrites();
     }
 
-    private Script known(Call call) {
+    private Script cachedScript(Call call) {
         var script = cache.find(call.at(1));
         if (script == null) {
             throw CommandException.NO_SCRIPT;
@@ -150,7 +150,7 @@ public final class EvalCommands implements Family {
     private void run(Call call, Script script, boolean mustRead) {
         int keys = ScriptArguments.keys(call);
         ScriptArguments.requireRoom(call, memoryMax.getAsLong());
-        script.use();
+        script.markUsed();
         scripts.run(call, script.sha, script.flags, mustRead, script.history, new Scripts.Body() {
             @Override
             public boolean isFunction() {

@@ -177,7 +177,7 @@ public final class FunctionCommands implements Family {
 
             @Override
             public @Nullable Object[] run(LuaRun run) {
-                awaitTurn(library, call, run);
+                acquireLock(library, call, run);
                 if (!functions.contains(library)) {
                     throw new LibraryRemovedException();
                 }
@@ -190,23 +190,23 @@ public final class FunctionCommands implements Family {
             /// The lock is held until now, because the result may be a table that the library keeps.
             @Override
             public void end(LuaRun run) {
-                if (!library.turn().isHeldByCurrentThread()) {
+                if (!library.lock().isHeldByCurrentThread()) {
                     return;
                 }
                 try {
                     long allocatedBytes = run.allocatedBytes() + ScriptArguments.bytes(call);
-                    if (library.memory().ran(allocatedBytes, functions.uncountedBytesMax())) {
+                    if (library.memory().recordCall(allocatedBytes, functions.uncountedBytesMax())) {
                         functions.enforceLimit();
                     }
                 } finally {
-                    library.turn().unlock();
+                    library.lock().unlock();
                 }
             }
 
             @Override
             public boolean areUnchanged() {
-                boolean hasBegun = library.turn().isHeldByCurrentThread();
-                return !hasBegun || library.variables().areUnchanged();
+                boolean hasStarted = library.lock().isHeldByCurrentThread();
+                return !hasStarted || library.variables().areUnchanged();
             }
         });
     }
@@ -219,16 +219,16 @@ public final class FunctionCommands implements Family {
 
     /// Locks a library. An event loop does not wait for a slow function of it.
     @SuppressWarnings("LockNotBeforeTry") // unlocked when the function ends
-    private static void awaitTurn(FunctionLibrary library, Call call, LuaRun run) {
+    private static void acquireLock(FunctionLibrary library, Call call, LuaRun run) {
         try {
-            if (library.turn().tryLock(ScriptHistory.QUICK_NS_MAX, TimeUnit.NANOSECONDS)) {
+            if (library.lock().tryLock(ScriptHistory.QUICK_NS_MAX, TimeUnit.NANOSECONDS)) {
                 return;
             }
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
         }
         call.expect(Long.MAX_VALUE);
-        library.awaitTurn(run);
+        library.acquireLock(run);
     }
 
     final Command function = holds("function")
@@ -388,9 +388,9 @@ public final class FunctionCommands implements Family {
         call.expect(Long.MAX_VALUE);
         var libraries = new ArrayList<FunctionLibrary>();
         long[] heapBytes = {0};
-        long beganNs = System.nanoTime();
+        long startedNs = System.nanoTime();
         parser.read(call.at(2), textBytesMax(call), text -> {
-            if (!call.isFromServer() && System.nanoTime() - beganNs > RESTORE_NS_MAX) {
+            if (!call.isFromServer() && System.nanoTime() - startedNs > RESTORE_NS_MAX) {
                 throw LibraryLoader.timeout();
             }
             var library = load(call, text);
@@ -434,22 +434,22 @@ public final class FunctionCommands implements Family {
                 throw CommandException.error("Unknown argument " + call.at(i));
             }
         }
-        var chosen = new ArrayList<FunctionLibrary>();
+        var matching = new ArrayList<FunctionLibrary>();
         for (var library : functions.libraries()) {
             if (pattern == null || pattern.matches(call.scratch(library.name()))) {
-                chosen.add(library);
+                matching.add(library);
             }
         }
         int lengthMax =
-                chosen.stream().mapToInt(FunctionLibrary::nameLengthMax).max().orElse(0);
+                matching.stream().mapToInt(FunctionLibrary::nameLengthMax).max().orElse(0);
         call.memory().reserveHeap(lengthMax); // for the bytes of one name at a time
-        call.reply().array(chosen.size());
-        for (var library : chosen) {
-            show(call, library, withCode);
+        call.reply().array(matching.size());
+        for (var library : matching) {
+            writeLibrary(call, library, withCode);
         }
     }
 
-    private static void show(Call call, FunctionLibrary library, boolean withCode) {
+    private static void writeLibrary(Call call, FunctionLibrary library, boolean withCode) {
         var reply = call.reply();
         reply.map(withCode ? 4 : 3);
         reply.bulk("library_name");

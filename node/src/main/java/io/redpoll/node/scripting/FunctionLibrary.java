@@ -17,21 +17,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param code the whole source text, including its first line
 /// @param functions the functions by lower-case name, in the order of their registration
-/// @param turn the lock that is held while a function runs; taken after slot locks, never before
+/// @param lock the lock that is held while a function runs; taken after slot locks, never before
 /// @param memory the heap memory that the library uses
-/// @param variables the variables that its functions share; guarded by `turn`
+/// @param variables the variables that its functions share; guarded by `lock`
 record FunctionLibrary(
         String name,
         LuaString code,
         Map<String, Function> functions,
-        ReentrantLock turn,
+        ReentrantLock lock,
         LibraryMemory memory,
         CapturedVariables variables) {
     /// Takes the lock. The run can be killed or moved to a worker thread meanwhile, because the function that
     /// holds the lock may never end.
-    void awaitTurn(LuaRun run) {
+    void acquireLock(LuaRun run) {
         try {
-            while (!turn.tryLock(1, TimeUnit.MILLISECONDS)) {
+            while (!lock.tryLock(1, TimeUnit.MILLISECONDS)) {
                 run.checkpoint();
             }
         } catch (InterruptedException shuttingDown) {
@@ -52,7 +52,7 @@ record FunctionLibrary(
         entries.replaceAll((_, function) -> new Function(
                 function.name, new HostFunction(_ -> {}), function.flags, function.description, function.history));
         return new FunctionLibrary(
-                name, code, entries, turn, memory.withoutFunctions(), new CapturedVariables(List.of()));
+                name, code, entries, lock, memory.withoutFunctions(), new CapturedVariables(List.of()));
     }
 
     /// @param description null if it has none

@@ -53,20 +53,20 @@ public final class Functions {
 
     /// [#current] if a reader has got it since the last change, so that the next change must copy it. A start adds
     /// thousands of libraries without a reader in between.
-    private volatile @Nullable Loaded shared;
+    private volatile @Nullable Loaded snapshot;
 
     /// The heap memory of all present libraries.
     @GuardedBy("this")
-    private long presentBytes;
+    private long librariesBytes;
 
     /// The present libraries, which no change affects.
     private Loaded loaded() {
-        var loaded = shared;
-        return loaded == null ? share() : loaded;
+        var loaded = snapshot;
+        return loaded == null ? publishSnapshot() : loaded;
     }
 
-    private synchronized Loaded share() {
-        shared = current;
+    private synchronized Loaded publishSnapshot() {
+        snapshot = current;
         return current;
     }
 
@@ -78,7 +78,7 @@ public final class Functions {
     }
 
     private synchronized void forgetEndedCalls() {
-        removedBytes.keySet().removeIf(turn -> !turn.isLocked() || turn.isHeldByCurrentThread());
+        removedBytes.keySet().removeIf(lock -> !lock.isLocked() || lock.isHeldByCurrentThread());
     }
 
     /// The heap memory of all libraries after some have been added.
@@ -87,11 +87,12 @@ public final class Functions {
     synchronized long heapBytesWith(List<FunctionLibrary> added, boolean replacesAll) {
         var byName = new HashMap<String, FunctionLibrary>();
         added.forEach(library -> byName.put(library.name(), library));
-        return heapBytes(byName.values()) + (replacesAll ? 0 : presentBytes - heapBytes(present(byName.keySet())));
+        return heapBytes(byName.values())
+                + (replacesAll ? 0 : librariesBytes - heapBytes(existingLibraries(byName.keySet())));
     }
 
     /// The present libraries that have one of these names.
-    private synchronized List<FunctionLibrary> present(Set<String> names) {
+    private synchronized List<FunctionLibrary> existingLibraries(Set<String> names) {
         var libraries = current.libraries;
         return names.stream().map(libraries::get).filter(Objects::nonNull).toList();
     }
@@ -143,10 +144,10 @@ public final class Functions {
     /// Called when the memory of a library was measured again. If the libraries use too much together, those that
     /// have grown most are unloaded.
     synchronized void enforceLimit() {
-        presentBytes = heapBytes(libraries());
+        librariesBytes = heapBytes(libraries());
         updateAccount();
         long bytesMax = heapBytesMax();
-        while (presentBytes > bytesMax && grownBytesOfAll() > GROWTH_BYTES_MIN) {
+        while (librariesBytes > bytesMax && grownBytesOfAll() > GROWTH_BYTES_MIN) {
             var largest = Collections.max(libraries(), Comparator.comparingLong(Functions::grownBytes));
             change(List.of(largest.unloaded()), List.of(), true);
         }
@@ -162,7 +163,7 @@ public final class Functions {
 
     private synchronized void updateAccount() {
         int count = current.libraries.size();
-        heap.charge(presentBytes + count * uncountedBytesMax(count) - heap.usedBytes());
+        heap.charge(librariesBytes + count * uncountedBytesMax(count) - heap.usedBytes());
     }
 
     /// Adds a library.
@@ -188,9 +189,9 @@ public final class Functions {
     ///
     /// @return whether it existed
     synchronized boolean remove(String name) {
-        boolean isThere = current.libraries.containsKey(name);
+        boolean existed = current.libraries.containsKey(name);
         change(List.of(), List.of(name), false);
-        return isThere;
+        return existed;
     }
 
     private synchronized void change(List<FunctionLibrary> added, Collection<String> removed, boolean mayReplace) {
@@ -207,14 +208,14 @@ public final class Functions {
                 throw exists("Function", name);
             }
         }
-        if (shared != null) {
+        if (snapshot != null) {
             current = new Loaded(new LinkedHashMap<>(current.libraries), new HashMap<>(current.byFunction));
-            shared = null;
+            snapshot = null;
         }
-        present(outgoing).forEach(this::forget);
+        existingLibraries(outgoing).forEach(this::forget);
         current.libraries.putAll(incoming.libraries);
         current.byFunction.putAll(incoming.byFunction);
-        presentBytes += heapBytes(incoming.libraries.values());
+        librariesBytes += heapBytes(incoming.libraries.values());
         forgetEndedCalls();
         updateAccount();
     }
@@ -222,9 +223,9 @@ public final class Functions {
     private synchronized void forget(FunctionLibrary library) {
         current.libraries.remove(library.name());
         library.functions().keySet().forEach(current.byFunction::remove);
-        presentBytes -= heapBytes(library);
-        if (library.turn().isLocked()) {
-            removedBytes.merge(library.turn(), heapBytes(library), Math::max);
+        librariesBytes -= heapBytes(library);
+        if (library.lock().isLocked()) {
+            removedBytes.merge(library.lock(), heapBytes(library), Math::max);
         }
     }
 

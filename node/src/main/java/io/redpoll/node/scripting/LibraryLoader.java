@@ -55,7 +55,7 @@ final class LibraryLoader {
     /// Null without a time limit.
     private final @Nullable ScheduledExecutorService timer;
 
-    private boolean isOpen = true;
+    private boolean acceptsRegistrations = true;
 
     /// The heap memory of the registered functions' entries, with their names and descriptions.
     private long entryBytes;
@@ -79,10 +79,10 @@ final class LibraryLoader {
     }
 
     /// Like [#loadAccepted], but if the heap is full, the result has no functions and only keeps the text.
-    static FunctionLibrary loadOrKeepText(LuaString text, ScriptEngine engine, Functions present) {
+    static FunctionLibrary loadOrKeepText(LuaString text, ScriptEngine engine, Functions existing) {
         try {
             var library = loadAccepted(text, engine);
-            if (present.heapBytesWith(List.of(library), false) <= Functions.STORED_FUNCTIONS_BYTES_MAX) {
+            if (existing.heapBytesWith(List.of(library), false) <= Functions.STORED_FUNCTIONS_BYTES_MAX) {
                 return library;
             }
         } catch (CommandException e) {
@@ -199,7 +199,7 @@ final class LibraryLoader {
             }
             engine.quota.end();
             accepted.end();
-            isOpen = false;
+            acceptsRegistrations = false;
         }
         if (functions.isEmpty()) {
             throw CommandException.error("No functions registered");
@@ -219,7 +219,7 @@ final class LibraryLoader {
         if (call.count() < 1 || call.count() > 2) {
             throw raise(call, "wrong number of arguments to " + REGISTER);
         }
-        if (!isOpen) {
+        if (!acceptsRegistrations) {
             throw raise(call, REGISTER + " can only be called on FUNCTION LOAD command");
         }
         var function = call.count() == 1 ? named(call) : positional(call);
@@ -258,7 +258,7 @@ final class LibraryLoader {
                 throw raise(call, "named argument key given to " + REGISTER + " is not a string");
             }
             var value = given.valueAt(slot);
-            switch (ScriptEngine.latin(key)) {
+            switch (ScriptEngine.toLatin1(key)) {
                 case "function_name" -> name = string(call, key, value);
                 case "description" -> description = string(call, key, value);
                 case "callback" -> {
@@ -310,7 +310,7 @@ final class LibraryLoader {
                 throw raise(call, "unknown flag given");
             }
             try {
-                flags = flags.with(ScriptEngine.latin(word));
+                flags = flags.with(ScriptEngine.toLatin1(word));
             } catch (IllegalArgumentException unknown) {
                 throw raise(call, "unknown flag given");
             }

@@ -10,7 +10,7 @@ final class LibraryMemory {
     private final long entryBytes;
     private final long loadedBytes;
     private final List<LuaFunction> functions;
-    private long uncounted;
+    private long uncountedBytes;
     private volatile long bytes;
 
     /// @param entryBytes the memory of the functions' names and descriptions
@@ -57,14 +57,14 @@ final class LibraryMemory {
     /// Called after a function has run.
     ///
     /// @param allocatedBytes the memory of the run and of its arguments
-    /// @param uncountedMax how much its calls may allocate, including garbage, before it is measured again
+    /// @param uncountedBytesMax how much its calls may allocate, including garbage, before it is measured again
     /// @return whether the memory was measured again
-    boolean ran(long allocatedBytes, long uncountedMax) {
-        uncounted += allocatedBytes;
-        if (uncounted <= uncountedMax) {
+    boolean recordCall(long allocatedBytes, long uncountedBytesMax) {
+        uncountedBytes += allocatedBytes;
+        if (uncountedBytes <= uncountedBytesMax) {
             return false;
         }
-        uncounted = 0;
+        uncountedBytes = 0;
         bytes = Math.max(loadedBytes, entryBytes + LuaRun.memoryOf(functions, loadedBytes + Functions.HEAP_BYTES_MAX));
         return true;
     }

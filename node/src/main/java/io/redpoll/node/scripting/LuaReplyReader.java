@@ -60,15 +60,15 @@ final class LuaReplyReader {
         byte kind = Memory.getByte(at++);
         hold(run, VALUE_BYTES + (kind == '$' || kind == ':' ? 0 : TABLE_BYTES));
         return switch (kind) {
-            case '+' -> single(run, OK, line(run));
+            case '+' -> tableWithField(run, OK, line(run));
             case '-' -> error(run, line(run));
             case ':' -> (double) integer();
             case '$' -> bulk(run);
             case '*' -> array(run);
-            case '_' -> nothing();
+            case '_' -> readNull();
             case '#' -> bool();
-            case ',' -> single(run, DOUBLE, real());
-            case '(' -> single(run, BIG_NUMBER, line(run));
+            case ',' -> tableWithField(run, DOUBLE, readDouble());
+            case '(' -> tableWithField(run, BIG_NUMBER, line(run));
             case '=' -> verbatim(run);
             case '%' -> map(run);
             case '|' -> {
@@ -80,7 +80,7 @@ final class LuaReplyReader {
         };
     }
 
-    private static LuaTable single(LuaRun run, LuaString name, @Nullable Object value) {
+    private static LuaTable tableWithField(LuaRun run, LuaString name, @Nullable Object value) {
         var table = new LuaTable(run, 0, 1);
         table.put(run, name, value);
         return table;
@@ -115,7 +115,7 @@ final class LuaReplyReader {
         return LuaString.wrap(bytes);
     }
 
-    private double real() {
+    private double readDouble() {
         long from = at;
         while (Memory.getByte(at) != '\r') {
             at++;
@@ -161,15 +161,15 @@ final class LuaReplyReader {
         return table;
     }
 
-    private @Nullable Object nothing() {
+    private @Nullable Object readNull() {
         at += 2;
         return null;
     }
 
     private Boolean bool() {
-        boolean is = Memory.getByte(at) == 't';
+        boolean isTrue = Memory.getByte(at) == 't';
         at += 3;
-        return is;
+        return isTrue;
     }
 
     private LuaTable verbatim(LuaRun run) {
@@ -178,7 +178,7 @@ final class LuaReplyReader {
         parts.put(run, FORMAT, string(run, at, FORMAT_BYTES - 1));
         parts.put(run, STRING, string(run, at + FORMAT_BYTES, length - FORMAT_BYTES));
         at += length + 2;
-        return single(run, VERBATIM, parts);
+        return tableWithField(run, VERBATIM, parts);
     }
 
     private LuaTable map(LuaRun run) {
@@ -189,7 +189,7 @@ final class LuaReplyReader {
             var key = value(run);
             entries.put(run, key, value(run));
         }
-        return single(run, MAP, entries);
+        return tableWithField(run, MAP, entries);
     }
 
     private LuaTable set(LuaRun run) {
@@ -199,6 +199,6 @@ final class LuaReplyReader {
             run.checkpoint();
             members.put(run, value(run), true);
         }
-        return single(run, SET, members);
+        return tableWithField(run, SET, members);
     }
 }

@@ -50,16 +50,16 @@ final class LuaReplyWriter {
         switch (value) {
             case LuaString text -> reply.bulk(text.bytes());
             case Double number -> reply.integer(number.longValue());
-            case Boolean is -> bool(is);
+            case Boolean flag -> bool(flag);
             case LuaTable table -> table(table, depth);
             case null, default -> reply.nil();
         }
     }
 
-    private void bool(boolean is) {
+    private void bool(boolean flag) {
         if (scriptProtocol >= 3) {
-            reply.bool(is);
-        } else if (is) {
+            reply.bool(flag);
+        } else if (flag) {
             reply.integer(1);
         } else {
             reply.nil();
@@ -82,7 +82,7 @@ final class LuaReplyWriter {
         } else if (table.get(VERBATIM) instanceof LuaTable parts
                 && parts.get(FORMAT) instanceof LuaString format
                 && parts.get(STRING) instanceof LuaString text) {
-            reply.verbatim((ScriptEngine.latin(format) + "   ").substring(0, 3), text.bytes());
+            reply.verbatim((ScriptEngine.toLatin1(format) + "   ").substring(0, 3), text.bytes());
         } else {
             array(table, depth);
         }

@@ -102,7 +102,7 @@ final class RedisLibrary {
     }
 
     private static void call(HostCall call) {
-        var reply = perform(call);
+        var reply = executeCommand(call);
         if (reply instanceof LuaTable table && table.get(ERR) != null) {
             throw new LuaError(table);
         }
@@ -110,10 +110,10 @@ final class RedisLibrary {
     }
 
     private static void pcall(HostCall call) {
-        call.push(perform(call));
+        call.push(executeCommand(call));
     }
 
-    private static @Nullable Object perform(HostCall call) {
+    private static @Nullable Object executeCommand(HostCall call) {
         var run = call.run();
         var running = RunningScript.of(run);
         var arguments = running.engine.arguments;
@@ -122,7 +122,7 @@ final class RedisLibrary {
             return error(run, "Please specify at least one argument for this redis lib call");
         }
         try {
-            if (!arguments.layOut(call)) {
+            if (!arguments.tryCopyFrom(call)) {
                 return error(run, "Lua redis lib command arguments must be strings or integers");
             }
             running.calls.run(arguments.slices(), count);
@@ -170,8 +170,8 @@ final class RedisLibrary {
         for (int i = 2; i <= call.count() && words.length() < LOGGED_CHARACTERS_MAX; i++) {
             var word = LuaNumbers.asString(call.at(i));
             if (word != null) {
-                int shown = Math.min(word.length(), LOGGED_CHARACTERS_MAX - words.length());
-                words.append(words.isEmpty() ? "" : " ").append(word.substring(0, shown));
+                int shownLength = Math.min(word.length(), LOGGED_CHARACTERS_MAX - words.length());
+                words.append(words.isEmpty() ? "" : " ").append(word.substring(0, shownLength));
             }
         }
         return words.toString();
@@ -241,7 +241,7 @@ final class RedisLibrary {
         var running = RunningScript.of(call.run());
         var arguments = running.engine.arguments;
         try {
-            if (!arguments.layOut(call)) {
+            if (!arguments.tryCopyFrom(call)) {
                 throw raise(call, "redis.acl_check_cmd() command arguments must be strings or integers");
             }
             call.push(running.calls.mayRun(arguments.slices(), call.count()));

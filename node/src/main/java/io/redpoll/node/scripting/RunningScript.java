@@ -36,17 +36,17 @@ final class RunningScript {
     final long startedNs;
 
     /// Whether the script began on an event loop.
-    final boolean isOnLoop;
+    final boolean isOnEventLoop;
 
     /// Whether the script may be moved from its event loop to a worker thread.
-    private final boolean mayLeave;
+    private final boolean mayOffload;
 
     /// Whether the script was already asked to leave its event loop. Used only by the thread of
     /// `ScriptInterrupter`.
-    boolean isAsked;
+    boolean wasInterrupted;
 
     /// Whether the script holds the locks of all slots.
-    final boolean holdsEverything;
+    final boolean holdsAllSlots;
 
     private final Call call;
     private boolean hasEnded;
@@ -60,7 +60,7 @@ final class RunningScript {
             String name,
             boolean isFunction,
             Call call,
-            boolean holdsEverything) {
+            boolean holdsAllSlots) {
         this.engine = engine;
         this.run = run;
         this.calls = calls;
@@ -68,11 +68,11 @@ final class RunningScript {
         this.isFunction = isFunction;
         this.startedNs = calls.startedNs();
         var session = call.session();
-        this.isOnLoop = !session.isOffloaded() && session.connection().sharesThread();
-        this.mayLeave = call.mayMove();
-        this.holdsEverything = holdsEverything;
+        this.isOnEventLoop = !session.isOffloaded() && session.connection().sharesThread();
+        this.mayOffload = call.mayMove();
+        this.holdsAllSlots = holdsAllSlots;
         this.call = call;
-        this.command = isOnLoop ? List.of() : arguments(call);
+        this.command = isOnEventLoop ? List.of() : arguments(call);
     }
 
     private static List<String> arguments(Call call) {
@@ -130,8 +130,8 @@ final class RunningScript {
     /// the event loop. Called on the script's own thread, between two instructions.
     ///
     /// @throws OffloadException to abort the script
-    void leaveLoop() {
-        if (mayLeave && calls.mayRestart()) {
+    void leaveEventLoop() {
+        if (mayOffload && calls.mayRestart()) {
             throw OffloadException.INSTANCE;
         }
         command = arguments(call);
@@ -140,9 +140,9 @@ final class RunningScript {
 
     /// The reply of a script that was stopped.
     synchronized CommandException stopError() {
-        var killer = isFunction ? "FUNCTION KILL" : "SCRIPT KILL";
+        var killCommand = isFunction ? "FUNCTION KILL" : "SCRIPT KILL";
         return isOutOfMemory
                 ? CommandException.SCRIPT_AT_MEMORY_LIMIT
-                : CommandException.error("Script killed by user with " + killer + "... script: " + name + ".");
+                : CommandException.error("Script killed by user with " + killCommand + "... script: " + name + ".");
     }
 }

@@ -17,8 +17,8 @@ final class RunningScripts {
 
         private Slot() {}
 
-        void begin(RunningScript begun) {
-            script = begun;
+        void begin(RunningScript started) {
+            script = started;
         }
 
         void end() {

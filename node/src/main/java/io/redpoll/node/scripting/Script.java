@@ -32,16 +32,16 @@ final class Script {
     }
 
     /// Marks the script as used. Called before it runs.
-    void use() {
+    void markUsed() {
         if (!isUsed) { // written only if necessary, because all threads share the field
             isUsed = true;
         }
     }
 
     /// Whether it was used since the last call. Threads may see this slightly late.
-    boolean wasUsed() {
-        boolean was = isUsed;
+    boolean getAndClearUsed() {
+        boolean wasUsed = isUsed;
         isUsed = false;
-        return was;
+        return wasUsed;
     }
 }

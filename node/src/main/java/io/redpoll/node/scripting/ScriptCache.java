@@ -42,7 +42,7 @@ public final class ScriptCache {
 
     /// Scripts that were only used by EVAL.
     @GuardedBy("this")
-    private final Queue<Script> evaluated = new ArrayDeque<>();
+    private final Queue<Script> evictionQueue = new ArrayDeque<>();
 
     private final HeapAccount heap = HeapBudget.SCRIPTS.open(ALL_BYTES_MAX);
     private final LongAdder evicted;
@@ -55,8 +55,8 @@ public final class ScriptCache {
     /// The script with that SHA1, in any case; null if there is none.
     @Nullable
     Script find(Slice sha) {
-        var wanted = Sha1.of(sha);
-        return wanted == null ? null : scripts.get(wanted);
+        var sha1 = Sha1.of(sha);
+        return sha1 == null ? null : scripts.get(sha1);
     }
 
     /// The script with that text; null if it is not in the cache.
@@ -80,38 +80,39 @@ public final class ScriptCache {
     Script evaluate(Call call, Slice text) {
         var source = ScriptQuota.copy(call, text, TEXT_BYTES_MAX);
         var sha = Sha1.ofContent(source);
-        var known = scripts.get(sha);
-        return known == null ? keep(compile(call, sha, LuaString.wrap(source)), false) : known;
+        var cached = scripts.get(sha);
+        return cached == null ? store(compile(call, sha, LuaString.wrap(source)), false) : cached;
     }
 
     /// Like [#evaluate], but the script stays until SCRIPT FLUSH.
     ///
     /// @throws CommandException if it cannot be compiled
     Script load(Call call, Slice text) {
-        return keep(evaluate(call, text), true);
+        return store(evaluate(call, text), true);
     }
 
     /// @return the script in the cache; the given one if the heap is too full to keep it
-    private synchronized Script keep(Script script, boolean forGood) {
+    private synchronized Script store(Script script, boolean isPermanent) {
         if (!scripts.containsKey(script.sha1)
                 && !MeasuredHeap.allowsGrowth(heap.usedBytes() + script.bytes, script.bytes)) {
-            if (forGood) {
+            if (isPermanent) {
                 throw CommandException.NEEDS_TOO_MUCH;
             }
             return script;
         }
-        var before = scripts.putIfAbsent(script.sha1, script);
-        if (before == null) {
+        var existing = scripts.putIfAbsent(script.sha1, script);
+        if (existing == null) {
             heap.charge(script.bytes);
         }
-        var kept = before == null ? script : before;
-        if (forGood) {
-            evaluated.remove(kept);
-        } else if (before == null) {
-            evaluated.add(kept);
+        var kept = existing == null ? script : existing;
+        if (isPermanent) {
+            evictionQueue.remove(kept);
+        } else if (existing == null) {
+            evictionQueue.add(kept);
         }
-        while (evaluated.size() > EVALUATED_MAX || (heap.usedBytes() > heap.bytesMax() && !evaluated.isEmpty())) {
-            dropOne();
+        while (evictionQueue.size() > EVALUATED_MAX
+                || (heap.usedBytes() > heap.bytesMax() && !evictionQueue.isEmpty())) {
+            evictOne();
         }
         if (heap.usedBytes() > heap.bytesMax() && scripts.remove(kept.sha1) != null) {
             heap.release(kept.bytes);
@@ -121,10 +122,10 @@ public final class ScriptCache {
     }
 
     @GuardedBy("this")
-    private void dropOne() {
-        var oldest = evaluated.remove();
-        if (oldest.wasUsed()) {
-            evaluated.add(oldest);
+    private void evictOne() {
+        var oldest = evictionQueue.remove();
+        if (oldest.getAndClearUsed()) {
+            evictionQueue.add(oldest);
             return;
         }
         scripts.remove(oldest.sha1);
@@ -168,7 +169,7 @@ public final class ScriptCache {
 
     synchronized void flush() {
         scripts.clear();
-        evaluated.clear();
+        evictionQueue.clear();
         heap.release(heap.usedBytes());
     }
 

@@ -82,7 +82,7 @@ final class ScriptEngine {
     /// The error that a script returned as its result; null if it returned something else.
     static @Nullable CommandException errorReply(@Nullable Object result) {
         if (result instanceof LuaTable table && table.get(ERR) instanceof LuaString text) {
-            return CommandException.ofScript(latin(text), isCounted(table));
+            return CommandException.ofScript(toLatin1(text), isCounted(table));
         }
         return null;
     }
@@ -96,18 +96,18 @@ final class ScriptEngine {
     static String message(LuaError error) {
         if (error.value() instanceof LuaTable table) {
             var text = LuaNumbers.asString(table.get(ERR));
-            return text == null ? "ERR unknown error" : latin(text);
+            return text == null ? "ERR unknown error" : toLatin1(text);
         }
         var text = LuaNumbers.asString(error.value());
         if (text != null) {
-            return "ERR " + latin(text);
+            return "ERR " + toLatin1(text);
         }
         return "ERR " + (error.value() == null ? "nil" : error.getMessage());
     }
 
     /// The bytes as text with one character for each, because Lua's strings need not be valid UTF-8. A longer string
     /// than [#TEXT_BYTES_MAX] is truncated.
-    static String latin(LuaString text) {
+    static String toLatin1(LuaString text) {
         return new String(text.bytes(), 0, Math.min(text.length(), TEXT_BYTES_MAX), StandardCharsets.ISO_8859_1);
     }
 }

@@ -36,14 +36,14 @@ final class ScriptGlobals {
                 library.setReadonly(true);
             }
         }
-        var guard = new LuaTable(setUp, 0, 1);
-        guard.put(setUp, "__index", new HostFunction(call -> {
+        var metatable = new LuaTable(setUp, 0, 1);
+        metatable.put(setUp, "__index", new HostFunction(call -> {
             var name = LuaNumbers.asString(call.at(2));
             var shown = name == null ? "(?)" : name.excerpt();
             throw call.error("Script attempted to access nonexistent global variable '" + shown + "'");
         }));
-        guard.setReadonly(true);
-        globals.setMetatable(guard);
+        metatable.setReadonly(true);
+        globals.setMetatable(metatable);
         globals.setReadonly(true);
     }
 
@@ -54,33 +54,33 @@ final class ScriptGlobals {
     /// A read-only copy of [#table()] with more variables, which all have the same value at first.
     LuaTable copyWith(LuaTable value, LuaString... names) {
         var setUp = LuaRun.forSetUp();
-        var own = globals.copy();
+        var runGlobals = globals.copy();
         for (var name : names) {
-            own.put(setUp, name, value);
+            runGlobals.put(setUp, name, value);
         }
-        own.put(setUp, SELF, own);
-        own.setReadonly(true);
-        return own;
+        runGlobals.put(setUp, SELF, runGlobals);
+        runGlobals.setReadonly(true);
+        return runGlobals;
     }
 
     /// See [ScriptEngine#loadingRun].
     LuaRun loadingRun(long memoryMax, HostFunction register) {
-        var own = new LuaTable();
-        var run = run(own, memoryMax);
+        var runGlobals = new LuaTable();
+        var run = run(runGlobals, memoryMax);
         run.makeRepeatable(); // replicas and later starts run the text again, and must get the same library
         var loading = RedisLibrary.loadingTable(run, redis, register);
         loading.setMetatable(globals.metatable());
         loading.setReadonly(true);
-        own.put(run, REDIS, loading);
-        own.put(run, SERVER, loading);
-        own.setMetatable(globals.metatable());
-        own.setReadonly(true);
+        runGlobals.put(run, REDIS, loading);
+        runGlobals.put(run, SERVER, loading);
+        runGlobals.setMetatable(globals.metatable());
+        runGlobals.setReadonly(true);
         return run;
     }
 
-    /// @param own [#table()] or a copy of it
-    LuaRun run(LuaTable own, long memoryMax) {
-        var run = new LuaRun(own, memoryMax);
+    /// @param runGlobals [#table()] or a copy of it
+    LuaRun run(LuaTable runGlobals, long memoryMax) {
+        var run = new LuaRun(runGlobals, memoryMax);
         run.setStringMetatable(strings);
         return run;
     }

@@ -14,14 +14,14 @@ final class ScriptHistory {
     private enum Keys {
         UNKNOWN,
         DECLARED,
-        OTHERS
+        UNDECLARED
     }
 
     private volatile Keys keys = Keys.UNKNOWN;
     private volatile boolean quick;
 
     /// Whether a run must lock all slots.
-    boolean needsEverything() {
+    boolean needsAllSlots() {
         return keys != Keys.DECLARED;
     }
 
@@ -31,25 +31,25 @@ final class ScriptHistory {
     }
 
     /// Called when a run used a key that it had not declared.
-    void strayed() {
-        keys = Keys.OTHERS;
+    void recordUndeclaredKey() {
+        keys = Keys.UNDECLARED;
     }
 
     /// Called when a run has ended.
-    void ended(boolean stayedWithinKeys, long tookNs) {
+    void recordRun(boolean stayedWithinKeys, long elapsedNs) {
         if (!stayedWithinKeys) {
-            keys = Keys.OTHERS;
+            keys = Keys.UNDECLARED;
         } else if (keys == Keys.UNKNOWN) {
             keys = Keys.DECLARED;
         }
-        boolean wasQuick = tookNs <= QUICK_NS_MAX;
+        boolean wasQuick = elapsedNs <= QUICK_NS_MAX;
         if (quick != wasQuick) {
             quick = wasQuick;
         }
     }
 
     /// Called when a run takes too long for an event loop.
-    void dragged() {
+    void recordSlowRun() {
         quick = false;
     }
 }

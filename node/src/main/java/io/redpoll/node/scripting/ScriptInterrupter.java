@@ -15,7 +15,7 @@ final class ScriptInterrupter implements AutoCloseable {
     private final Consumer<RunningScript> register;
     private final Thread thread =
             Thread.ofPlatform().name("script-watch").daemon().unstarted(this::watch);
-    private volatile boolean sleeps = true;
+    private volatile boolean isSleeping = true;
     private volatile boolean closed;
 
     /// @param register registers a script as a slow command, unless it is already registered
@@ -26,28 +26,28 @@ final class ScriptInterrupter implements AutoCloseable {
     }
 
     /// Called when a script was added to those in progress.
-    void begun() {
-        if (sleeps) {
-            sleeps = false;
+    void onScriptStart() {
+        if (isSleeping) {
+            isSleeping = false;
             LockSupport.unpark(thread);
         }
     }
 
     private void watch() {
-        int idle = 0;
+        int idlePeriods = 0;
         while (!closed) {
-            if (sleeps) {
+            if (isSleeping) {
                 LockSupport.park(this);
-                idle = 0;
+                idlePeriods = 0;
                 continue;
             }
             LockSupport.parkNanos(this, PERIOD_NS);
-            idle = running.forEach(this::check) ? 0 : idle + 1;
-            if (idle > IDLE_PERIODS) {
-                sleeps = true;
+            idlePeriods = running.forEach(this::check) ? 0 : idlePeriods + 1;
+            if (idlePeriods > IDLE_PERIODS) {
+                isSleeping = true;
                 // Checked again, because a script may have begun just before and seen that the thread was awake.
-                sleeps = running.isEmpty();
-                idle = 0;
+                isSleeping = running.isEmpty();
+                idlePeriods = 0;
             }
         }
     }
@@ -56,9 +56,9 @@ final class ScriptInterrupter implements AutoCloseable {
         if (System.nanoTime() - script.startedNs <= ScriptHistory.QUICK_NS_MAX) {
             return;
         }
-        if (script.isOnLoop && !script.isAsked) {
-            script.isAsked = true;
-            script.run.interrupt(script::leaveLoop);
+        if (script.isOnEventLoop && !script.wasInterrupted) {
+            script.wasInterrupted = true;
+            script.run.interrupt(script::leaveEventLoop);
         } else {
             register.accept(script);
         }

@@ -113,15 +113,15 @@ final class ScriptQuota implements MemoryQuota {
 
     /// Each refusal costs a garbage collection, and a script that catches the error can ask again at once.
     private boolean hasRoomInHeap(long newBytes) {
-        long beganNs = System.nanoTime();
-        if (pauseNs > 0 && beganNs - refusedAtNs < pauseNs) {
+        long startedNs = System.nanoTime();
+        if (pauseNs > 0 && startedNs - refusedAtNs < pauseNs) {
             return false;
         }
         if (MeasuredHeap.hasRoomForClient(newBytes)) {
             return true;
         }
         refusedAtNs = System.nanoTime();
-        pauseNs = PAUSE_FACTOR * (refusedAtNs - beganNs);
+        pauseNs = PAUSE_FACTOR * (refusedAtNs - startedNs);
         return false;
     }
 

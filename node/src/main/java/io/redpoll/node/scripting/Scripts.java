@@ -25,7 +25,8 @@ public final class Scripts implements AutoCloseable {
     private final ScheduledExecutorService timer;
     private final LongSupplier busyReplyMs;
     private final RunningScripts running = new RunningScripts();
-    private final ScriptInterrupter watch = new ScriptInterrupter(running, script -> script.register(this::register));
+    private final ScriptInterrupter interrupter =
+            new ScriptInterrupter(running, script -> script.register(this::register));
 
     /// @param busyReplyMs how long a script may run before other clients get BUSY
     /// @param version the Redis version that scripts see
@@ -87,17 +88,17 @@ public final class Scripts implements AutoCloseable {
             throw CommandException.OUT_OF_MEMORY;
         }
         call.memory().reserveHeap(ScriptArguments.bytes(call));
-        boolean everywhere = history.needsEverything();
+        boolean locksAllSlots = history.needsAllSlots();
         while (true) {
-            var bounds = new ScriptCalls.Bounds(flags, mustRead, everywhere, body);
+            var bounds = new ScriptCalls.Bounds(flags, mustRead, locksAllSlots, body);
             try {
                 call.control().runScript(call, bounds, calls -> run(call, name, calls, history, body, bounds));
                 return;
             } catch (UndeclaredKeyException undeclared) {
-                history.strayed();
-                everywhere = true;
+                history.recordUndeclaredKey();
+                locksAllSlots = true;
             } catch (OffloadException tooLong) {
-                history.dragged();
+                history.recordSlowRun();
                 throw tooLong;
             }
         }
@@ -106,18 +107,17 @@ public final class Scripts implements AutoCloseable {
     private void run(
             Call call, String name, ScriptCalls calls, ScriptHistory history, Body body, ScriptCalls.Bounds bounds) {
         // A load would skip a refused script, and has no clients that take its heap.
-        var accepted = call.isFromServer() && !call.data().isLoading() ? new AcceptedCodeQuota() : null;
-        if (accepted != null) {
+        var acceptedQuota = call.isFromServer() && !call.data().isLoading() ? new AcceptedCodeQuota() : null;
+        if (acceptedQuota != null) {
             call.data().requireReplicaHeap(ScriptArguments.bytes(call));
         }
         var engine = engines.get();
         var run = body.begin(engine);
-        boolean holdsEverything =
-                bounds.locksAllSlots() || call.session().isQueueing(); // as a transaction with a script
-        var script = new RunningScript(engine, run, calls, name, body.isFunction(), call, holdsEverything);
+        boolean holdsAllSlots = bounds.locksAllSlots() || call.session().isQueueing(); // as a transaction with a script
+        var script = new RunningScript(engine, run, calls, name, body.isFunction(), call, holdsAllSlots);
         run.attach(script);
-        if (accepted != null) {
-            run.limitBy(accepted, ScriptQuota.FREE_BYTES);
+        if (acceptedQuota != null) {
+            run.limitBy(acceptedQuota, ScriptQuota.FREE_BYTES);
         } else if (!call.isFromServer()) {
             engine.quota.begin(run);
         }
@@ -125,20 +125,20 @@ public final class Scripts implements AutoCloseable {
         if (call.session().isOffloaded()) {
             script.register(this::register);
         } else {
-            watch.begun();
+            interrupter.onScriptStart();
         }
-        boolean whole = false;
+        boolean ranToEnd = false;
         try {
             var results = body.run(run);
             var result = results.length == 0 ? null : results[0];
             var errorReply = ScriptEngine.errorReply(result);
-            whole = true;
+            ranToEnd = true;
             if (errorReply != null) {
                 throw errorReply;
             }
             new LuaReplyWriter(run, call.reply(), calls.reply().protocol()).write(result);
         } catch (LuaError error) {
-            whole = true;
+            ranToEnd = true;
             var text = ScriptEngine.text(error, name);
             throw CommandException.ofScript(text, ScriptEngine.isCounted(error.value()));
         } catch (LuaStopped stopped) {
@@ -148,12 +148,12 @@ public final class Scripts implements AutoCloseable {
             engine.running.end();
             engine.end();
             script.end();
-            if (whole) {
-                history.ended(calls.staysWithinKeys(), calls.elapsedNs());
+            if (ranToEnd) {
+                history.recordRun(calls.staysWithinKeys(), calls.elapsedNs());
             }
-            if (accepted != null) {
-                accepted.end();
-                if (accepted.hasRefused()) { // the script may have caught that error
+            if (acceptedQuota != null) {
+                acceptedQuota.end();
+                if (acceptedQuota.hasRefused()) { // the script may have caught that error
                     call.data().refuseIfReplicating();
                 }
             }
@@ -165,11 +165,11 @@ public final class Scripts implements AutoCloseable {
     ///
     /// @return a task that must run when the script has ended
     private Runnable register(RunningScript script) {
-        var stay = longCommands.begin(script.holdsEverything);
-        var alarm = timer.schedule(stay::overdue, busyReplyMs.getAsLong(), TimeUnit.MILLISECONDS);
+        var registration = longCommands.begin(script.holdsAllSlots);
+        var busyTimer = timer.schedule(registration::overdue, busyReplyMs.getAsLong(), TimeUnit.MILLISECONDS);
         return () -> {
-            alarm.cancel(false);
-            stay.end();
+            busyTimer.cancel(false);
+            registration.end();
         };
     }
 
@@ -177,15 +177,15 @@ public final class Scripts implements AutoCloseable {
     ///
     /// @throws CommandException if none is running, or none can be stopped
     void kill(boolean functions) {
-        boolean any = false;
+        boolean isAnyRunning = false;
         boolean killed = false;
         for (var script : running.all()) {
             if (script.isFunction == functions) {
-                any = true;
+                isAnyRunning = true;
                 killed |= script.kill();
             }
         }
-        if (!any) {
+        if (!isAnyRunning) {
             throw running.isEmpty()
                     ? CommandException.NO_SCRIPT_RUNS
                     : functions ? CommandException.BUSY : CommandException.BUSY_FUNCTION;
@@ -198,7 +198,7 @@ public final class Scripts implements AutoCloseable {
     @Override
     public void close() {
         running.forEach(script -> script.run.stop());
-        watch.close();
+        interrupter.close();
     }
 
     /// Lets scripts run without compiled code while the process is above its ceiling. At the memory limit, stops

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class EvalCommandsTest {
     @Test
-    void whatAScriptReturnsIsTheReply() {
+    void returnValueBecomesTheReply() {
         transcript("""
                 > EVAL "return 1" 0
                 < :1
@@ -54,7 +54,7 @@ class EvalCommandsTest {
     }
 
     @Test
-    void commandsRunAndTheirRepliesAreValues() {
+    void commandRepliesBecomeLuaValues() {
         transcript("""
                 > EVAL "return redis.call('set', KEYS[1], 'v')" 1 k
                 < +OK
@@ -108,7 +108,7 @@ class EvalCommandsTest {
         "error({err='E \\xff'}), -E ÿ script",
         "error('\\xff'), -ERR user_script:1: ÿ script",
     })
-    void repliesKeepTheirBytes(String script, String reply) throws IOException {
+    void repliesAreBinarySafe(String script, String reply) throws IOException {
         try (var socket = new Socket(InetAddress.getLoopbackAddress(), TestServers.nodePort());
                 var client = new RespClient(socket)) {
             client.send("EVAL \"" + script + "\" 0");
@@ -120,7 +120,7 @@ class EvalCommandsTest {
     }
 
     @Test
-    void errorsSayWhere() {
+    void errorsNameScriptAndLine() {
         transcript("""
                 > EVAL "error('x')" 0
                 < -ERR user_script:1: x script: …, on @user_script:1.
@@ -144,7 +144,7 @@ class EvalCommandsTest {
     }
 
     @Test
-    void aScriptThatTheServerHasIsFoundByItsSha1() {
+    void evalshaFindsCachedScript() {
         transcript("""
                 > SCRIPT FLUSH
                 < +OK
@@ -172,7 +172,7 @@ class EvalCommandsTest {
     }
 
     @Test
-    void aScriptIsShown() {
+    void scriptShowReturnsTheSource() {
         transcriptOfOurs("""
                 > SCRIPT LOAD "return 'shown'"
                 < $ca8f7b3b06eba2e6b79e5b7a08e4e6e8fc6d03ab
@@ -190,7 +190,7 @@ class EvalCommandsTest {
     }
 
     @Test
-    void aReadOnlyScriptWritesNothing() {
+    void readOnlyScriptCannotWrite() {
         transcript("""
                 > EVAL_RO "return redis.call('set', KEYS[1], 1)" 1 k
                 < -ERR Write commands are not allowed from read-only scripts. script: …, on @user_script:1.
@@ -212,7 +212,7 @@ class EvalCommandsTest {
     }
 
     @Test
-    void aScriptIsAPartOfATransaction() {
+    void scriptRunsInsideTransaction() {
         transcript("""
                 > MULTI
                 < +OK
@@ -228,7 +228,7 @@ class EvalCommandsTest {
     }
 
     @Test
-    void aTransactionWithAScriptWaitsWhileWritesArePaused() {
+    void transactionWithScriptWaitsWhileWritesArePaused() {
         transcript("""
                 b> MULTI
                 b< +OK
@@ -250,7 +250,7 @@ class EvalCommandsTest {
 
     /// The first run locks all slots, later ones those of the declared keys. In both cases, undeclared keys are found.
     @Test
-    void keysThatAreNotDeclaredAreFoundToo() {
+    void scriptCanUseUndeclaredKeys() {
         transcript("""
                 > SET other 1
                 < +OK
@@ -272,7 +272,7 @@ class EvalCommandsTest {
     }
 
     @Test
-    void whatTheTableRedisHas() {
+    void redisTableOffersItsFunctionsAndConstants() {
         transcript("""
                 > EVAL "return redis.sha1hex('')" 0
                 < $da39a3ee5e6b4b0d3255bfef95601890afd80709
@@ -296,7 +296,7 @@ class EvalCommandsTest {
     }
 
     @Test
-    void longMessagesAreCutInTheLog() throws IOException {
+    void longLogMessagesAreTruncated() throws IOException {
         try (var node = TestServers.start();
                 var client = new RespClient(node.port());
                 var log = new LogWatch()) {

@@ -29,7 +29,7 @@ class FunctionCommandsTest {
     }
 
     @Test
-    void aLibraryIsLoadedAndItsFunctionsCalled() {
+    void functionsOfLoadedLibraryCanBeCalled() {
         transcript("""
                 > FUNCTION FLUSH
                 < +OK
@@ -68,7 +68,7 @@ class FunctionCommandsTest {
 
     @Test
     @Rotates
-    void libraryThatKeepsTooMuchIsNotCalled() {
+    void libraryAboveItsMemoryLimitIsNotCalled() {
         var library = "\"#!lua name=lib\\nlocal kept = {} redis.register_function('f', function()"
                 + " for i = 1, 40 do kept[#kept + 1] = string.rep('x', 1000000) end return #kept end)\"";
         transcriptOfOurs("""
@@ -104,7 +104,7 @@ class FunctionCommandsTest {
     }
 
     @Test
-    void whatIsNoLibrary() {
+    void invalidLibrariesAreRefused() {
         transcript("""
                 > FUNCTION FLUSH
                 < +OK
@@ -152,7 +152,7 @@ class FunctionCommandsTest {
     }
 
     @Test
-    void aVeryLongNameIsQueuedLikeOthers() throws IOException {
+    void veryLongNameIsQueuedInTransaction() throws IOException {
         var name = "f".repeat(70_000);
         try (var node = TestServers.start();
                 var client = new RespClient(node.port())) {

@@ -29,11 +29,11 @@ class FunctionLibraryTest {
         var text = LuaString.of("#!lua name=lib\nredis.register_function('f', function() end)");
         var library = LibraryLoader.loadAccepted(text, engine);
         var endless = engine.functionRun(1 << 20);
-        Thread.ofPlatform().start(() -> library.awaitTurn(endless)).join();
+        Thread.ofPlatform().start(() -> library.acquireLock(endless)).join();
         var waiting = engine.functionRun(1 << 20);
 
         waiting.stop();
 
-        assertThrows(LuaStopped.class, () -> library.awaitTurn(waiting));
+        assertThrows(LuaStopped.class, () -> library.acquireLock(waiting));
     }
 }

@@ -46,11 +46,11 @@ class FunctionsTest {
         functions.addAll(List.of(former, library("b", "g"), library("c", "h")), false);
         long bytes = functions.heapBytesWith(List.of(), false);
         var seenBefore = functions.libraries();
-        var taker = library("b", "f");
+        var newOwner = library("b", "f");
 
-        functions.addAll(List.of(taker, library("a", "i")), true);
+        functions.addAll(List.of(newOwner, library("a", "i")), true);
 
-        assertSame(taker, functions.withFunction("F"));
+        assertSame(newOwner, functions.withFunction("F"));
         assertNull(functions.withFunction("g"));
         assertFalse(functions.contains(former));
         assertEquals(
@@ -86,7 +86,7 @@ class FunctionsTest {
             functions.add(library, true);
         }
 
-        long bytesEach = (threads.getCurrentThreadAllocatedBytes() - before) / count;
-        assertTrue(bytesEach < 20_000, bytesEach + " bytes for each library");
+        long bytesPerLibrary = (threads.getCurrentThreadAllocatedBytes() - before) / count;
+        assertTrue(bytesPerLibrary < 20_000, bytesPerLibrary + " bytes for each library");
     }
 }

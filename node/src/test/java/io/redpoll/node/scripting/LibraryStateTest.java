@@ -46,7 +46,7 @@ class LibraryStateTest {
     }
 
     private interface Round {
-        void run(RespClient own, int number) throws IOException;
+        void run(RespClient threadClient, int number) throws IOException;
     }
 
     /// Runs several clients at the same time. Each has a key `key<number>`, whose value is its number.
@@ -56,10 +56,10 @@ class LibraryStateTest {
             for (int i = 0; i < CLIENTS; i++) {
                 int number = i;
                 results.add(threads.submit(() -> {
-                    try (var own = new RespClient(node.port())) {
-                        own.ask("SET key%d %d".formatted(number, number));
+                    try (var threadClient = new RespClient(node.port())) {
+                        threadClient.ask("SET key%d %d".formatted(number, number));
                         for (int done = 0; done < rounds; done++) {
-                            round.run(own, number);
+                            round.run(threadClient, number);
                         }
                     }
                     return true;
@@ -79,7 +79,7 @@ class LibraryStateTest {
                   if kept[name] ~= value then return name end
                 end
                 return 'same'""");
-        concurrently(20, (own, _) -> assertEquals("$same", own.ask("FCALL f 0")));
+        concurrently(20, (threadClient, _) -> assertEquals("$same", threadClient.ask("FCALL f 0")));
     }
 
     @Test
@@ -91,14 +91,14 @@ class LibraryStateTest {
                 return 'right'""".replace('\n', ' ');
         load("local call, check", "call, check = call or redis.call, check or redis.acl_check_cmd " + body);
         var script = "local call, check, keys, args = redis.call, redis.acl_check_cmd, KEYS, ARGV " + body;
-        concurrently(300, (own, number) -> {
+        concurrently(300, (threadClient, number) -> {
             var command = number < 2 ? "FCALL f" : "EVAL \"" + script + "\"";
-            assertEquals("$right", own.ask("%s 1 key%d %d".formatted(command, number, number)));
+            assertEquals("$right", threadClient.ask("%s 1 key%d %d".formatted(command, number, number)));
         });
     }
 
     @Test
-    void keptFunctionsAndCoroutinesHaveTheRightsOfTheirPresentCaller() throws IOException {
+    void keptFunctionsAndCoroutinesHaveThePermissionsOfTheCurrentCaller() throws IOException {
         load("local get", """
                 get = get or coroutine.wrap(function(key)
                   local pcall = redis.pcall
@@ -116,32 +116,35 @@ class LibraryStateTest {
     @Test
     void keptTableIsNotChangedWhileItBecomesTheReply() throws Exception {
         load("local kept = {}", "for i = 1, 2000 do kept[i] = args[1] end return kept");
-        concurrently(100, (own, number) -> {
-            var reply = own.ask("FCALL f 1 key%d %d".formatted(number, number));
+        concurrently(100, (threadClient, number) -> {
+            var reply = threadClient.ask("FCALL f 1 key%d %d".formatted(number, number));
             assertEquals("", reply.replaceAll("[\\[\\]$, " + number + "]", ""), "values of other clients");
         });
     }
 
     @Test
-    void cjsonSettingsHoldOnEveryThread() throws Exception {
+    void cjsonSettingsApplyOnEveryThread() throws Exception {
         client.ask("EVAL \"cjson.encode_number_precision(3)\" 0");
-        concurrently(20, (own, _) -> assertEquals("$0.333", own.ask("EVAL \"return cjson.encode(1/3)\" 0")));
+        concurrently(
+                20,
+                (threadClient, _) -> assertEquals("$0.333", threadClient.ask("EVAL \"return cjson.encode(1/3)\" 0")));
     }
 
     @Test
     void cjsonSettingThatAScriptRestoresIsNotSeenByOthers() throws Exception {
         concurrently(
                 100,
-                (own, number) -> assertEquals(
+                (threadClient, number) -> assertEquals(
                         "$0." + "3".repeat(number + 1),
-                        own.ask(("EVAL \"cjson.encode_number_precision(ARGV[1]) for i = 1, 50 do redis.call('ping') end"
-                                        + " local text = cjson.encode(1/3) cjson.encode_number_precision(14)"
-                                        + " return text\" 0 %d")
-                                .formatted(number + 1))));
+                        threadClient.ask(
+                                ("EVAL \"cjson.encode_number_precision(ARGV[1]) for i = 1, 50 do redis.call('ping') end"
+                                                + " local text = cjson.encode(1/3) cjson.encode_number_precision(14)"
+                                                + " return text\" 0 %d")
+                                        .formatted(number + 1))));
     }
 
     @Test
-    void keptCoroutineUsesTheMemoryOfItsPresentCaller() throws IOException {
+    void keptCoroutineIsChargedToTheCurrentCaller() throws IOException {
         load("local step", """
                 step = step or coroutine.wrap(function()
                   local function deep(n) if n == 0 then return 0 end return 1 + deep(n - 1) end
@@ -175,11 +178,11 @@ class LibraryStateTest {
                 return state.count[1]""");
         client.ask("EVAL \"for i = 1, 50000 do redis.call('rpush', 'list', i) end\" 0");
         int calls = 0;
-        for (var slowly : new String[] {"wait", "sort"}) {
+        for (var slowMode : new String[] {"wait", "sort"}) {
             for (int i = 0; i < 50; i++) {
                 assertEquals(":" + ++calls, client.ask("FCALL f 1 list"));
             }
-            assertEquals(":" + ++calls, client.ask("FCALL f 1 list " + slowly));
+            assertEquals(":" + ++calls, client.ask("FCALL f 1 list " + slowMode));
         }
     }
 

@@ -36,7 +36,7 @@ class LongScriptTest {
     }
 
     @Test
-    void othersAreToldUntilItIsKilled() throws Exception {
+    void otherClientsGetBusyUntilScriptIsKilled() throws Exception {
         try (var script = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
             script.send("EVAL \"while true do end\" 0");
@@ -53,7 +53,7 @@ class LongScriptTest {
     }
 
     @Test
-    void aScriptIsKilledOnAReplicaThatHasLostItsMaster() throws Exception {
+    void scriptIsKilledOnReplicaThatHasLostItsMaster() throws Exception {
         try (var script = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
             other.ask("REPLICAOF 127.0.0.1 " + Ports.take());
@@ -70,7 +70,7 @@ class LongScriptTest {
     /// A small script can return the same tables repeatedly. An emptied map takes long to convert and adds only four
     /// bytes, so no limit for replies ends the conversion.
     @Test
-    void aScriptIsKilledWhileItsResultIsConverted() throws Exception {
+    void scriptIsKilledWhileItsResultIsConverted() throws Exception {
         var text = "local emptied = {} for i = 1, 10000 do emptied[-i] = true end"
                 + " for key in pairs(emptied) do emptied[key] = nil end"
                 + " local t = {map = emptied} for i = 1, 60 do t = {t, t} end return t";
@@ -86,7 +86,7 @@ class LongScriptTest {
     }
 
     @Test
-    void aScriptThatWaitedForLocksCountsExpiryTimesFromItsStart() throws Exception {
+    void scriptThatWaitedForLocksCountsExpiryTimesFromItsStart() throws Exception {
         try (var slow = new RespClient(node.port());
                 var waiting = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
@@ -109,7 +109,7 @@ class LongScriptTest {
 
     @Test
     @Needs(TIME)
-    void aScriptDoesNotRestartAfterAWriteWhoseReplyWasTooLong() throws Exception {
+    void scriptDoesNotRestartAfterWriteWhoseReplyWasTooLong() throws Exception {
         try (var script = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
             var pop = "EVAL \"if ARGV[1] == 'pop' then redis.pcall('lpop', KEYS[1], 500000) redis.call('get', 'other')"
@@ -140,7 +140,7 @@ class LongScriptTest {
     }
 
     @Test
-    void whatHasWrittenIsNotKilled() throws Exception {
+    void scriptThatHasWrittenCannotBeKilled() throws Exception {
         var text = "EVAL \"redis.call('set', KEYS[1], 1); redis.call('publish', 'news', 'written'); "
                 + "while redis.call('incr', KEYS[1]) < 3000000 do end\" 1 k";
         try (var script = new RespClient(node.port());
@@ -156,7 +156,7 @@ class LongScriptTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"MULTI", "CLIENT REPLY OFF", "ASKING"})
-    void aScriptNeverKeepsTheEventLoopHoweverItComes(String before) throws Exception {
+    void longScriptNeverBlocksTheEventLoop(String before) throws Exception {
         try (var script = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
             var quick = "EVAL \"while ARGV[1] == 'long' do end return 1\" 1 k ";
@@ -200,13 +200,13 @@ class LongScriptTest {
             script.send(text + "long");
             one.send("GET k");
             other.send("GET k");
-            Await.until("told", () -> isToldBusy(one));
-            Await.until("told", () -> isToldBusy(other));
+            Await.until("told", () -> receivesBusy(one));
+            Await.until("told", () -> receivesBusy(other));
         }
     }
 
     /// Whether the client has received BUSY; sends the GET again after each reply.
-    private static boolean isToldBusy(RespClient client) throws IOException {
+    private static boolean receivesBusy(RespClient client) throws IOException {
         if (client.isSilent(10)) {
             return false;
         }
@@ -217,7 +217,7 @@ class LongScriptTest {
 
     /// While a script locks all keys, no key can be evicted. That must not be reported as out of memory.
     @Test
-    void whoNeedsRoomWaitsForTheScriptThatHoldsAll() throws Exception {
+    void evictionWaitsForScriptThatLocksAllSlots() throws Exception {
         try (var script = new RespClient(node.port());
                 var other = new RespClient(node.port());
                 var operator = new RespClient(node.port())) {
@@ -242,7 +242,7 @@ class LongScriptTest {
 
     /// A script that was quick before runs on the event loop, and moves to another thread if it is not quick this time.
     @Test
-    void aScriptThatWasQuickMayBecomeLong() throws Exception {
+    void quickScriptThatRunsLongLocksOnlyItsKeysAndCanBeKilled() throws Exception {
         var text = "EVAL \"while ARGV[1] == 'long' do redis.call('get', KEYS[1]) end return 1\" 1 {k}1 ";
         try (var script = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
@@ -259,7 +259,7 @@ class LongScriptTest {
     /// Both commands need the locks of all slots, and lock the slot of `b` before the slot of `k`.
     @ParameterizedTest
     @ValueSource(strings = {"BGSAVE", "EVAL \"return 'new'\" 0"})
-    void whoNeedsAllKeysDoesNotKeepOthersWaitingForALongScript(String command) throws Exception {
+    void commandWaitingForAllSlotsDoesNotBlockOthersDuringLongScript(String command) throws Exception {
         var text = "EVAL \"while ARGV[1] == 'long' do redis.call('get', KEYS[1]) end return 1\" 1 k ";
         try (var script = new RespClient(node.port());
                 var all = new RespClient(node.port());
@@ -280,7 +280,7 @@ class LongScriptTest {
     /// Runs one script more than there are threads for slow commands.
     @Test
     @Rotates
-    void othersAreToldIfScriptsTakeAllThreads() throws Exception {
+    void otherClientsGetBusyIfScriptsTakeAllThreads() throws Exception {
         var text = "EVAL \"while ARGV[1] == 'long' do redis.call('get', KEYS[1]) end return 1\" 1 k";
         var scripts = new ArrayList<RespClient>();
         try (var other = new RespClient(node.port())) {
@@ -336,7 +336,7 @@ class LongScriptTest {
     }
 
     @Test
-    void slowCommandsOnOtherKeysGoOnBesideALongScript() throws Exception {
+    void slowCommandsOnOtherKeysRunDuringLongScript() throws Exception {
         var text = "EVAL \"while ARGV[1] == 'long' do redis.call('get', KEYS[1]) end return 1\" 1 k ";
         var clients = new ArrayList<RespClient>();
         try (var script = new RespClient(node.port());
@@ -362,7 +362,7 @@ class LongScriptTest {
     }
 
     @Test
-    void aLongFunctionIsKilledAsOne() throws Exception {
+    void longFunctionNeedsFunctionKill() throws Exception {
         try (var function = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
             other.ask(

@@ -25,7 +25,7 @@ class ScriptCacheTest {
     }
 
     @Test
-    void theNameOfAScriptHasDigitsInEitherCase() throws IOException {
+    void shaIsCaseInsensitive() throws IOException {
         try (var peer = new RespClient(node.port())) {
             peer.ask("SCRIPT LOAD \"" + LOADED + "\"");
             var upper = sha(LOADED).toUpperCase(Locale.ROOT);
@@ -39,7 +39,7 @@ class ScriptCacheTest {
     }
 
     @Test
-    void scriptsThatComeByEvalGoAgainAndLoadedOnesStay() throws IOException {
+    void evalScriptsAreEvictedButLoadedScriptsStay() throws IOException {
         try (var peer = new RespClient(node.port())) {
             peer.ask("EVAL \"" + FORGOTTEN + "\" 0");
             peer.ask("EVAL \"" + LOADED + "\" 0");

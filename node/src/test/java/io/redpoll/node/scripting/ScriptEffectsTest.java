@@ -21,7 +21,7 @@ class ScriptEffectsTest {
                     + "callback=function() return 'kept' end}\"";
 
     @Test
-    void whatAScriptChangedIsInTheAppendOnlyFile() throws Exception {
+    void scriptWritesAreInTheAppendOnlyFile() throws Exception {
         try (var node = TestServers.start("--appendonly", "yes", "--enable-debug-command", "yes");
                 var peer = new RespClient(node.port())) {
             peer.ask("EVAL \"redis.call('set', KEYS[1], 1); redis.call('incr', KEYS[1]); error('x')\" 1 k");
@@ -33,7 +33,7 @@ class ScriptEffectsTest {
     }
 
     @Test
-    void librariesSurviveTheirFile() throws Exception {
+    void librariesAreReloadedFromTheAppendOnlyFile() throws Exception {
         try (var node = TestServers.start("--appendonly", "yes", "--enable-debug-command", "yes");
                 var peer = new RespClient(node.port())) {
             assertEquals("$lib", peer.ask(LIBRARY));
@@ -69,7 +69,7 @@ class ScriptEffectsTest {
     }
 
     @Test
-    void aDumpOfLibrariesIsRestored() throws Exception {
+    void functionDumpIsRestored() throws Exception {
         try (var node = TestServers.start();
                 var peer = new RespClient(node.port())) {
             peer.ask(LIBRARY);

@@ -22,11 +22,11 @@ class UndeclaredKeysTest {
     @ParameterizedTest
     @ValueSource(strings = {"'HGET', 'job', 'priority'", "'DBSIZE'", "'KEYS', 'n*'", "'SCAN', 0", "'RANDOMKEY'"})
     @Rotates
-    void theyEndAlthoughOthersNeedAllKeys(String read) throws Exception {
+    void scriptsWithUndeclaredKeysFinishWhileOthersLockAllSlots(String read) throws Exception {
         try (var node = TestServers.start("--io-threads", "2");
                 var client = new RespClient(node.port())) {
-            var ends = new AtomicBoolean();
-            var others = CompletableFuture.runAsync(() -> useAllKeys(node.port(), ends));
+            var isDone = new AtomicBoolean();
+            var others = CompletableFuture.runAsync(() -> useAllKeys(node.port(), isDone));
             for (int i = 0; i < SCRIPTS; i++) {
                 // The slot of the undeclared key (2906) is below that of the declared ones (9976), so others lock it
                 // first.
@@ -37,7 +37,7 @@ class UndeclaredKeysTest {
                 client.ask("RPUSH {high}delayed " + i);
                 assertEquals(":" + i, client.ask(script));
             }
-            ends.set(true);
+            isDone.set(true);
             others.get();
             assertEquals(":" + SCRIPTS, client.ask("LLEN {high}waiting"));
         }
@@ -65,9 +65,9 @@ class UndeclaredKeysTest {
         }
     }
 
-    private static void useAllKeys(int port, AtomicBoolean ends) {
+    private static void useAllKeys(int port, AtomicBoolean isDone) {
         try (var other = new RespClient(port)) {
-            while (!ends.get()) {
+            while (!isDone.get()) {
                 other.ask("EVAL \"return redis.call('DBSIZE')\" 0");
             }
         } catch (IOException e) {
