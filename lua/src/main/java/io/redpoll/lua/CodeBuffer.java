@@ -4,10 +4,9 @@ import java.util.Arrays;
 
 /// The instructions of one function while it is being compiled, and its jumps to unknown targets.
 ///
-/// Jumps to the same unknown target form a linked list, which uses their offset fields as links. A list is identified
-/// by the index of its first jump. [#lastJumps] has the index of its last jump, so that joining two lists takes
-/// constant
-/// time.
+/// Jumps to the same unknown target form a linked list, which uses their offset fields as links. A list is
+/// identified by the index of its first jump. [#lastJumps] has the index of its last jump, so that joining two
+/// lists takes constant time.
 final class CodeBuffer {
     static final int NO_JUMP = -1;
 

@@ -2,10 +2,10 @@ package io.redpoll.lua;
 
 import org.jspecify.annotations.Nullable;
 
-/// Counts how often a function runs, and holds its compiled code once it is hot. All closures of the function share
-/// one profile, on any thread.
+/// Counts how often a function runs, and holds its compiled code once it is hot. All closures of the function
+/// share one profile, on any thread.
 final class FunctionProfile {
-    /// Is told when a function has become hot.
+    /// Arranges the compilation of a function that has become hot.
     @FunctionalInterface
     interface Listener {
         /// Called on the thread of a run.

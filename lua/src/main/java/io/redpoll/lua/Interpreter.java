@@ -231,8 +231,8 @@ final class Interpreter {
         leave(coroutine, firstResult);
     }
 
-    /// Executes the innermost function and those that it calls, until the number of calls is below `entryDepth` or the
-    /// coroutine yields.
+    /// Executes the innermost function and those that it calls, until the number of calls is below `entryDepth` or
+    /// the coroutine yields.
     @SuppressWarnings("ReferenceEquality") // scripts have only one false
     static void execute(LuaRun run, Coroutine coroutine, int entryDepth) {
         var globals = run.globals();

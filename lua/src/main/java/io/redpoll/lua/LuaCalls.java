@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 public final class LuaCalls {
     private LuaCalls() {}
 
-    /// Calls a function from outside a script, and returns all its results. After an error, the run's call state is
-    /// the same as before the call.
+    /// Calls a function from outside a script, and returns all its results. After an error, the run's call state
+    /// is the same as before the call.
     ///
     /// @throws LuaError the script's error, with the position at which it was raised
     /// @throws LuaStopped if the run was stopped

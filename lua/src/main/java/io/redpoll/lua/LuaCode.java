@@ -1,11 +1,10 @@
 package io.redpoll.lua;
 
 import java.util.function.BooleanSupplier;
-/// A compiled Lua program. Immutable, so that runs on any number of threads can share it.
 import org.jspecify.annotations.Nullable;
 
+/// A compiled Lua program. Immutable, so that runs on any number of threads can share it.
 public final class LuaCode {
-
     final FunctionProfile main;
 
     private LuaCode(Prototype main) {

@@ -1,6 +1,7 @@
 package io.redpoll.lua;
 
-/// A value with an identity: a table, a function or a coroutine. It tells [LiveMemory] its size and its references.
+/// A value with an identity: a table, a function or a coroutine. It tells [LiveMemory] its size and its
+/// references.
 abstract class LuaObject {
     /// The traversal of [LiveMemory] that last counted this object.
     int visit;

@@ -33,9 +33,9 @@ final class TableIterators {
         }
     }
 
-    /// The next iteration of a loop over `pairs` or `ipairs`, without a function call. Reads the control variable from
-    /// the stack, and writes the loop's variables above it. Returns false for any other iterator, or if there is an
-    /// error to raise.
+    /// The next iteration of a loop over `pairs` or `ipairs`, without a function call. Reads the control variable
+    /// from the stack, and writes the loop's variables above it. Returns false for any other iterator, or if there
+    /// is an error to raise.
     static boolean tryAdvance(
             HostFunction iterator, LuaTable table, @Nullable Object[] stack, int at, int wantedResults) {
         var control = stack[at];

@@ -36,8 +36,8 @@ final class JsonSettings {
         return convertsSparse != 0;
     }
 
-    /// Whether an array with `items` elements and the highest index `max` has too many holes. The multiplication
-    /// overflows as in C.
+    /// Whether an array with `items` elements and the highest index `indexMax` has too many holes. The
+    /// multiplication overflows as in C.
     boolean isTooSparse(int indexMax, int items) {
         return sparseRatio > 0 && indexMax > items * sparseRatio && indexMax > sparseSafe;
     }

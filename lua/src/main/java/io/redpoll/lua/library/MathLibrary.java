@@ -61,9 +61,8 @@ public final class MathLibrary {
         return of(operator, LuaNumbers.MINUS_NOT_A_NUMBER);
     }
 
-    /// @param undefinedResult the NaN that the C library returns for an argument outside the function's domain. Its
-    /// sign
-    ///     matters, because scripts can print it
+    /// @param undefinedResult the NaN that the C library returns for an argument outside the function's domain.
+    ///     Its sign matters, because scripts can print it
     private static HostFunction.Body of(DoubleUnaryOperator operator, double undefinedResult) {
         return call -> {
             double x = call.number(1);

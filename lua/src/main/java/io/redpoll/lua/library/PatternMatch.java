@@ -257,7 +257,8 @@ final class PatternMatch {
         return LuaString.copyOf(subject, from, to);
     }
 
-    /// Pushes the captures of the last match. If there are none, pushes the match itself, if `defaultsToMatch` is set.
+    /// Pushes the captures of the last match. If there are none, pushes the match itself, if `defaultsToMatch` is
+    /// set.
     void pushCaptures(int start, int end, boolean defaultsToMatch) {
         int count = level == 0 && defaultsToMatch ? 1 : level;
         if (!call.reserve(count)) {
