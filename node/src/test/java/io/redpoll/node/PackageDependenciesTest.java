@@ -38,7 +38,8 @@ class PackageDependenciesTest {
             List.of("dispatch", "bus", "shard"),
             List.of("replay"),
             List.of("persistence", "scripting", "migration"),
-            List.of("introspection", "replication", "server"));
+            List.of("introspection", "replication", "server"),
+            List.of("backup"));
 
     private static final String ROOT = "io.redpoll.node";
 
@@ -180,12 +181,30 @@ class PackageDependenciesTest {
                 .check(CLASSES);
     }
 
+    @Test
+    void subPackagesOfReplicationUseOnlyLowerOnes() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(ROOT + ".replication.stream", ROOT + ".replication.psync")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(ROOT + ".replication")
+                .check(CLASSES);
+        noClasses()
+                .that()
+                .resideInAPackage(ROOT + ".replication.stream")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(ROOT + ".replication.psync")
+                .check(CLASSES);
+    }
+
     /// The replication classes get a `MonotonicClock`, so that a test can control the time.
     @Test
     void replicationDoesNotReadTheSystemClock() {
         noClasses()
                 .that()
-                .resideInAnyPackage(ROOT + ".replication", ROOT + ".shard")
+                .resideInAnyPackage(ROOT + ".replication..", ROOT + ".shard", ROOT + ".backup")
                 .should()
                 .accessTargetWhere(target(nameMatching("nanoTime|currentTimeMillis|parkNanos|parkUntil")))
                 .check(CLASSES);

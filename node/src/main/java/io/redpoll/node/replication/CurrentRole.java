@@ -1,5 +1,7 @@
 package io.redpoll.node.replication;
 
+import io.redpoll.node.replication.stream.LocalData;
+import io.redpoll.node.replication.stream.MasterLink;
 import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.MasterState;

@@ -2,6 +2,11 @@ package io.redpoll.node.replication;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.netty.channel.SingleThreadEventLoop;
+import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.GrpcLink;
+import io.redpoll.node.replication.stream.GrpcReplica;
+import io.redpoll.node.replication.stream.LocalData;
+import io.redpoll.node.replication.stream.MasterLink;
 import io.redpoll.node.shard.Feed;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.MasterCheck;

@@ -1,5 +1,7 @@
 package io.redpoll.node.replication;
 
+import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.StrictGate;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;

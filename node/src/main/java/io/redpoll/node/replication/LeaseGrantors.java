@@ -1,5 +1,6 @@
 package io.redpoll.node.replication;
 
+import io.redpoll.node.replication.stream.Feeds;
 import io.redpoll.node.shard.WriteLease;
 import java.util.HashMap;
 import java.util.Map;

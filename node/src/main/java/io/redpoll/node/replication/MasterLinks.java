@@ -2,6 +2,12 @@ package io.redpoll.node.replication;
 
 import io.netty.channel.EventLoopGroup;
 import io.redpoll.node.config.ReplicationConfig;
+import io.redpoll.node.replication.psync.RedisMasters;
+import io.redpoll.node.replication.stream.DataLossPolicy;
+import io.redpoll.node.replication.stream.GrpcLink;
+import io.redpoll.node.replication.stream.LocalData;
+import io.redpoll.node.replication.stream.MasterLink;
+import io.redpoll.node.replication.stream.ReplicaData;
 import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.shard.Lease;
 import io.redpoll.node.shard.Master;

@@ -2,6 +2,8 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.bus.Publications;
 import io.redpoll.node.pubsub.Broadcast;
+import io.redpoll.node.replication.psync.RespReplicas;
+import io.redpoll.node.replication.stream.Feeds;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.rpc.Publication;
 

@@ -2,6 +2,10 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.replication.psync.RespReplicas;
+import io.redpoll.node.replication.stream.AcknowledgementListener;
+import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.session.Session;
 import io.redpoll.node.session.Waiting;
 import io.redpoll.proto.resp.RespWriter;

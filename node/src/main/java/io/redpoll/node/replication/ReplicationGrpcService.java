@@ -5,6 +5,8 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.node.config.ReplicationConfig;
+import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.GrpcReplica;
 import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.cluster.HostAndPort;

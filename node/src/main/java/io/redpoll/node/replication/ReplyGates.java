@@ -1,6 +1,9 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.config.StrictConfig;
+import io.redpoll.node.replication.stream.AcknowledgementListener;
+import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.JournalGate;
 import io.redpoll.node.shard.LeaseGate;
 import io.redpoll.node.shard.NodeIdentity;

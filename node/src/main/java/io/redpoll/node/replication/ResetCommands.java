@@ -14,6 +14,7 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.PendingOutcome;
+import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.MasterState;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.AssignSlots;

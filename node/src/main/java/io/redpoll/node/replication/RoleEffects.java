@@ -2,6 +2,9 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.replication.psync.RespReplicas;
+import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.session.Sessions;
 import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.shard.Master;

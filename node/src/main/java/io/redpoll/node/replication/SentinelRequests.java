@@ -1,5 +1,6 @@
 package io.redpoll.node.replication;
 
+import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.EpochTables;
 import io.redpoll.node.shard.Lease;
 import io.redpoll.node.shard.Master;

@@ -4,6 +4,7 @@ import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.journal.AofLoadResult;
 import io.redpoll.node.journal.Disk;
+import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.EpochTables;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.NodeIdentity;

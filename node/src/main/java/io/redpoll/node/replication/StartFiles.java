@@ -2,6 +2,7 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.journal.AofLoadResult;
+import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.EpochTables;
 import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.proto.rpc.Position;

@@ -2,6 +2,7 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.ReplicationConfig;
+import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.shard.MasterState;
 import io.redpoll.node.shard.NodeIdentity;

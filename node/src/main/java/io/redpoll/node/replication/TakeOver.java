@@ -1,6 +1,7 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.ShardRole;
 import io.redpoll.proto.rpc.LeadReply;
 import io.redpoll.proto.rpc.LeadRequest;

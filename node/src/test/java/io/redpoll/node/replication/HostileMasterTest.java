@@ -12,6 +12,7 @@ import io.redpoll.node.TestServers;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.persistence.NodeProcess;
+import io.redpoll.node.replication.psync.FakeRedis;
 import io.redpoll.proto.rpc.EpochStart;
 import io.redpoll.proto.rpc.MasterMessage;
 import io.redpoll.proto.rpc.Welcome;

@@ -3,6 +3,7 @@ package io.redpoll.node.replication;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.redpoll.node.replication.psync.FakePsyncReplica;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -11,6 +11,8 @@ import io.grpc.StatusException;
 import io.redpoll.node.TestPeer;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.persistence.NodeProcess;
+import io.redpoll.node.replication.psync.RespReplicas;
+import io.redpoll.node.replication.stream.Feeds;
 import io.redpoll.proto.rpc.BackupGrpc;
 import io.redpoll.proto.rpc.BackupRequest;
 import io.redpoll.proto.rpc.FollowRequest;

@@ -12,11 +12,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 
 /// A connection that sends commands and reads each reply as a line of text: arrays as `[a, b]`, nil as `nil`.
-final class TestClient implements AutoCloseable {
+public final class TestClient implements AutoCloseable {
     private final Socket socket;
     private final DataInputStream in;
 
-    TestClient(int port) {
+    public TestClient(int port) {
         try {
             socket = new Socket(InetAddress.getLoopbackAddress(), port);
             socket.setSoTimeout(20_000);
@@ -33,7 +33,7 @@ final class TestClient implements AutoCloseable {
     }
 
     /// Sends commands in one write.
-    void send(String... commands) {
+    public void send(String... commands) {
         try {
             socket.getOutputStream().write(RespCommands.encode(commands));
         } catch (IOException e) {
@@ -61,7 +61,7 @@ final class TestClient implements AutoCloseable {
         }
     }
 
-    String read() {
+    public String read() {
         try {
             var line = line();
             return switch (line.charAt(0)) {

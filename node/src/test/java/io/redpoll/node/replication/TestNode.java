@@ -40,6 +40,8 @@ import io.redpoll.node.persistence.Recovery;
 import io.redpoll.node.persistence.Rewriter;
 import io.redpoll.node.persistence.Saver;
 import io.redpoll.node.persistence.SnapshotStarter;
+import io.redpoll.node.replication.stream.LocalData;
+import io.redpoll.node.replication.stream.MasterLink;
 import io.redpoll.node.security.AclLog;
 import io.redpoll.node.security.AuditLog;
 import io.redpoll.node.security.PeerRights;
@@ -85,10 +87,10 @@ import java.util.function.BooleanSupplier;
 
 /// A node in this process, with sockets on loopback and files in a directory of its own. To restart it, close it and
 /// create another one with the same directory and port.
-final class TestNode implements AutoCloseable {
+public final class TestNode implements AutoCloseable {
 
     final int port;
-    final ShardMember member;
+    public final ShardMember member;
     final Journal journal;
     final Recovery recovery;
     final Rewriter rewriter;
@@ -110,7 +112,7 @@ final class TestNode implements AutoCloseable {
     private PromiseReply promised = PromiseReply.getDefaultInstance();
 
     /// @param words directives in the format of the command line
-    TestNode(Path directory, int port, String... words) {
+    public TestNode(Path directory, int port, String... words) {
         try {
             Files.createDirectories(directory);
             this.port = port;
@@ -249,7 +251,7 @@ final class TestNode implements AutoCloseable {
         }
     }
 
-    String call(String command) {
+    public String call(String command) {
         return client.call(command);
     }
 

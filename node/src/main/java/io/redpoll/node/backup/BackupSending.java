@@ -1,0 +1,223 @@
+package io.redpoll.node.backup;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.redpoll.node.config.RdbVersion;
+import io.redpoll.node.persistence.Saver;
+import io.redpoll.node.replication.ShardMember;
+import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.proto.rpc.BackupReply;
+import io.redpoll.proto.rpc.BackupRequest;
+import io.redpoll.proto.rpc.CutMade;
+import io.redpoll.proto.rpc.CutReady;
+import io.redpoll.proto.rpc.FilePart;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// One shard's part of a backup: waits for other snapshots and for the tool's request, takes the snapshot, and sends
+/// the file on a thread of its own.
+final class BackupSending implements StreamObserver<BackupRequest> {
+    private static final Logger LOG = Logger.getLogger(BackupSending.class.getName());
+    private static final int PART_BYTES = 256 << 10;
+    private static final int CUT_WITHIN_SECONDS = 30;
+    private static final String NOT_MASTER = "the node is not the master of its shard";
+    private static final long PATIENCE_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /// How often the tool gets an empty part as a heartbeat while the file is written. The tool times out after five
+    /// minutes without a message.
+    private static final long HEARTBEAT_NS = TimeUnit.SECONDS.toNanos(10);
+
+    /// How long the file keeps its disk space if the tool reads nothing.
+    private static final long UNREAD_NS_MAX = TimeUnit.MINUTES.toNanos(5);
+
+    private final ShardMember member;
+    private final MonotonicClock clock;
+    private final ServerCallStreamObserver<BackupReply> down;
+    private final Thread thread;
+    private final CountDownLatch asked = new CountDownLatch(1);
+    private final CompletableFuture<@Nullable Void> finished = new CompletableFuture<>();
+    private volatile boolean ended;
+
+    // Used only by the sending thread.
+    private boolean isCut;
+    private long waitedMs;
+    private long sentAtNs;
+    private String failure = "the data could not be written: the log says why";
+
+    BackupSending(ShardMember member, ServerCallStreamObserver<BackupReply> down, MonotonicClock clock) {
+        this.member = member;
+        this.clock = clock;
+        this.down = down;
+        this.thread = Thread.ofPlatform().name("backup").daemon().unstarted(this::run);
+    }
+
+    @Override
+    public void onNext(BackupRequest message) {
+        if (message.hasPrepare() && !ended && thread.getState() == Thread.State.NEW) {
+            thread.start();
+        } else if (message.hasCut()) {
+            asked.countDown();
+        }
+    }
+
+    private void run() {
+        try {
+            var file = member.data()
+                    .saver()
+                    .write(
+                            new Saver.Contents(true, true, RdbVersion.AUTO),
+                            this::awaitRequest,
+                            this::cut,
+                            this::isGivenUp);
+            if (file == null) {
+                down.onError(Status.ABORTED.withDescription(failure).asRuntimeException());
+                return;
+            }
+            try (file) {
+                send(file);
+            }
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "The temporary file of a backup cannot be written or read", e);
+            down.onError(Status.INTERNAL.withDescription("the disk failed").asRuntimeException());
+        } catch (InterruptedException e) {
+            down.onError(Status.UNAVAILABLE.withDescription("the node stops").asRuntimeException());
+        } catch (RuntimeException e) {
+            LOG.log(Level.SEVERE, "The data for a backup cannot be sent", e);
+            down.onError(Status.INTERNAL
+                    .withDescription("an internal error of the node")
+                    .asRuntimeException());
+        } finally {
+            finished.complete(null);
+        }
+    }
+
+    /// Runs a task as soon as the thread is not running. Called after [#end()].
+    void afterThread(Runnable task) {
+        if (thread.isAlive()) {
+            var _ = finished.thenRun(task);
+        } else {
+            task.run();
+        }
+    }
+
+    /// Tells the tool once that the node is ready, and waits for its request.
+    private boolean awaitRequest(long milliseconds) throws InterruptedException {
+        if (waitedMs == 0) {
+            down.onNext(BackupReply.newBuilder()
+                    .setReady(CutReady.getDefaultInstance())
+                    .build());
+        }
+        if (asked.await(milliseconds, TimeUnit.MILLISECONDS)) {
+            return true;
+        }
+        waitedMs += milliseconds;
+        if (!member.isMaster()) {
+            fail(NOT_MASTER); // a rollback or a full resynchronization may wait for this snapshot
+        } else if (waitedMs >= TimeUnit.SECONDS.toMillis(CUT_WITHIN_SECONDS)) {
+            fail("cluster-cli did not request the snapshot within " + CUT_WITHIN_SECONDS + " s");
+        }
+        return false;
+    }
+
+    /// Called at the moment of the snapshot, under all slot locks. If databases are emptied later, the
+    /// backup fails, because a snapshot of another moment would not match those of other shards.
+    private void cut() {
+        if (isCut) {
+            fail("the databases were emptied meanwhile");
+            return;
+        }
+        isCut = true;
+        if (!member.isMaster()) {
+            fail(NOT_MASTER);
+            return;
+        }
+        down.onNext(BackupReply.newBuilder()
+                .setCut(CutMade.newBuilder()
+                        .setShardId(member.shardId())
+                        .setNodeId(member.nodeId())
+                        .setPosition(member.data().position())
+                        .setTimeMs(member.data().clock().nowMs())
+                        .setKeys(member.data().keys()))
+                .build());
+        sentAtNs = clock.nowNs();
+    }
+
+    /// Whether the backup was cancelled. Called repeatedly while the file is written, so it also sends the heartbeats.
+    private boolean isGivenUp() {
+        if (isCut && !ended && clock.nowNs() - sentAtNs >= HEARTBEAT_NS) {
+            sentAtNs = clock.nowNs();
+            down.onNext(BackupReply.newBuilder()
+                    .setPart(FilePart.getDefaultInstance())
+                    .build());
+        }
+        return ended;
+    }
+
+    private void fail(String reason) {
+        failure = reason;
+        ended = true;
+    }
+
+    private void send(FileChannel file) throws IOException {
+        long size = file.size();
+        var buffer = ByteBuffer.allocate(PART_BYTES);
+        sentAtNs = clock.nowNs();
+        for (long at = 0; at < size && !ended; ) {
+            if (!down.isReady()) {
+                if (clock.nowNs() - sentAtNs > UNREAD_NS_MAX) {
+                    down.onError(Status.ABORTED
+                            .withDescription("cluster-cli does not read the file")
+                            .asRuntimeException());
+                    return;
+                }
+                clock.parkNs(this, PATIENCE_NS);
+                continue;
+            }
+            int length = file.read(buffer.clear(), at);
+            if (length < 0) {
+                throw new IOException("the file has become shorter");
+            }
+            at += length;
+            sentAtNs = clock.nowNs();
+            down.onNext(BackupReply.newBuilder()
+                    .setPart(FilePart.newBuilder()
+                            .setBytes(ByteString.copyFrom(buffer.flip()))
+                            .setLast(at == size))
+                    .build());
+        }
+        if (!ended) {
+            down.onCompleted();
+        }
+    }
+
+    void ready() {
+        LockSupport.unpark(thread);
+    }
+
+    /// The tool has disconnected.
+    void end() {
+        ended = true;
+        asked.countDown();
+        LockSupport.unpark(thread);
+    }
+
+    @Override
+    public void onError(Throwable broken) {
+        end();
+    }
+
+    @Override
+    public void onCompleted() {
+        // The tool will send no further requests.
+    }
+}

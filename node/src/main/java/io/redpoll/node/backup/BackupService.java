@@ -1,0 +1,45 @@
+package io.redpoll.node.backup;
+
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.redpoll.node.replication.ShardMember;
+import io.redpoll.proto.rpc.BackupGrpc;
+import io.redpoll.proto.rpc.BackupReply;
+import io.redpoll.proto.rpc.BackupRequest;
+import java.util.concurrent.Semaphore;
+
+/// Sends a snapshot of the shard's data to a tool that makes a backup.
+public final class BackupService extends BackupGrpc.BackupImplBase {
+    /// Each backup has a thread, a temporary file and buffers.
+    private static final int BACKUPS_MAX = 4;
+
+    private final ShardMember member;
+    private final Semaphore permits = new Semaphore(BACKUPS_MAX);
+
+    public BackupService(ShardMember member) {
+        this.member = member;
+    }
+
+    @Override
+    public StreamObserver<BackupRequest> snapshot(StreamObserver<BackupReply> observer) {
+        var down = (ServerCallStreamObserver<BackupReply>) observer;
+        var sending = new BackupSending(member, down, member.data().time());
+        if (!permits.tryAcquire()) {
+            sending.end();
+            down.onError(Status.RESOURCE_EXHAUSTED
+                    .withDescription("too many backups at the same time")
+                    .asRuntimeException());
+            return sending;
+        }
+        Runnable end = () -> {
+            sending.end();
+            sending.afterThread(permits::release);
+        };
+        // With a handler, sending to a client that has disconnected is not an error.
+        down.setOnCancelHandler(end);
+        down.setOnCloseHandler(end);
+        down.setOnReadyHandler(sending::ready);
+        return sending;
+    }
+}

@@ -1,7 +1,0 @@
-package io.redpoll.node.replication;
-
-/// Learns that a replica has acknowledged more of the journal, or has answered a heartbeat.
-interface AcknowledgementListener {
-    /// Called on the event loop of the replica's connection, after its new position is visible. Must not block.
-    void replicaAcknowledged();
-}

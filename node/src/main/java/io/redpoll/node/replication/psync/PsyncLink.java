@@ -1,0 +1,573 @@
+package io.redpoll.node.replication.psync;
+
+import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.config.ReplicationConfig;
+import io.redpoll.node.journal.EpochTable;
+import io.redpoll.node.journal.Journal;
+import io.redpoll.node.replay.MasterStreamApplier;
+import io.redpoll.node.replication.stream.DataLossPolicy;
+import io.redpoll.node.replication.stream.DataReplacement;
+import io.redpoll.node.replication.stream.LocalData;
+import io.redpoll.node.replication.stream.MasterLink;
+import io.redpoll.node.replication.stream.MemoryThrottle;
+import io.redpoll.node.replication.stream.ReassemblyBuffer;
+import io.redpoll.node.shard.FeedReceiver;
+import io.redpoll.node.shard.Master;
+import io.redpoll.node.shard.ReplicationChain;
+import io.redpoll.node.store.Keyspace;
+import io.redpoll.node.store.LoadLimit;
+import io.redpoll.node.store.ReplicaFullException;
+import io.redpoll.platform.net.OutgoingSocket;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.proto.error.ErrorText;
+import io.redpoll.proto.resp.SnapshotTransfer;
+import java.io.BufferedOutputStream;
+import java.io.EOFException;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.channels.Channels;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Replicates as a Redis server does: PSYNC, an RDB file, then the master's stream of commands. The master is a Redis
+/// server.
+///
+/// The master's commands run as if clients had sent them, so this node has its own journal and epoch, which its own
+/// replicas follow. Each full resynchronization begins an epoch, because it begins a new history. Clients can only read
+/// from this node.
+///
+/// One thread does all this; a second one acknowledges the offset once a second. The link never takes a lock that
+/// its caller holds while it waits in [#stop()].
+final class PsyncLink implements MasterLink {
+    private static final Logger LOG = Logger.getLogger(PsyncLink.class.getName());
+    private static final int PART_BYTES = 64 << 10;
+    private static final int CONNECT_MS_MAX = 5_000;
+    private static final long RETRY_MS_MIN = 100;
+    private static final long RETRY_MS_MAX = 1_000;
+
+    /// The longest pause after a failed full resynchronization, because each attempt makes the master save all its
+    /// data.
+    private static final long FULL_RETRY_MS_MAX = 60_000;
+
+    private static final long ACKNOWLEDGE_NS = TimeUnit.SECONDS.toNanos(1);
+
+    /// The version that this node announces. Valkey sends hash fields with an expiry time only to replicas that are new
+    /// enough.
+    private static final String VALKEY_VERSION = "9.0.0";
+
+    private final RedisMasters shared;
+    private final LocalData data;
+    private final DataLossPolicy dataLoss;
+    private final Thread thread;
+
+    private volatile Master master;
+    private volatile FeedReceiver.Link link = FeedReceiver.Link.CONNECT;
+    private volatile boolean stopped;
+    private volatile boolean caughtUp;
+    private volatile boolean hasMasterData;
+
+    /// Whether REPLICAOF has named this master and no connection to it has succeeded since.
+    private volatile boolean isNamedAnew;
+
+    private volatile long epoch;
+    private volatile long heardAtNs;
+    private volatile long downSinceNs;
+    private volatile String lastWarning = "";
+    private volatile long syncBytes;
+    private volatile RedisPosition position;
+
+    /// The replication id of the data here. Unlike the position, it stays known if the stream cannot be continued.
+    private String replicationId;
+
+    /// The socket of the connection, even before it is open: closing it ends every wait for the master.
+    private volatile Socket socket = new Socket();
+
+    // Used only by the link's thread.
+    private final MasterStreamApplier client;
+    private final ReassemblyBuffer buffer = new ReassemblyBuffer();
+    private final MemoryThrottle throttle;
+    private long retryMs = RETRY_MS_MIN;
+
+    /// The pause before the next attempt if the last full resynchronization failed; otherwise 0.
+    private long fullRetryMs;
+
+    // Used only by the thread that acknowledges.
+    private long markedOffset;
+    private long markedEnd;
+    private long durableOffset;
+
+    /// @param caughtUp whether the data here is complete, though possibly old
+    /// @param position the position up to which this node has the data of a Redis server
+    PsyncLink(RedisMasters shared, Master master, boolean caughtUp, RedisPosition position, DataLossPolicy dataLoss) {
+        this.dataLoss = dataLoss;
+        this.shared = shared;
+        this.data = shared.data();
+        this.master = master;
+        this.isNamedAnew = master.mayReplace();
+        this.caughtUp = caughtUp;
+        this.position = position;
+        this.replicationId = position.replicationId();
+        this.hasMasterData = position.isKnown();
+        this.epoch = data.journal().epochs().epoch();
+        this.client = shared.client();
+        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
+        this.heardAtNs = data.time().nowNs();
+        this.downSinceNs = heardAtNs;
+        this.thread = Thread.ofPlatform().daemon().name("master-link").unstarted(this::run);
+    }
+
+    @Override
+    public void start() {
+        thread.start();
+    }
+
+    @Override
+    public void stop() {
+        stopped = true;
+        closeConnection();
+        LockSupport.unpark(thread);
+        boolean isInterrupted = false;
+        while (thread.isAlive()) {
+            try {
+                thread.join();
+            } catch (InterruptedException e) {
+                isInterrupted = true;
+            }
+        }
+        if (isInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+        shared.stopped(position);
+    }
+
+    private void closeConnection() {
+        try {
+            socket.close();
+        } catch (IOException e) {
+            LOG.log(Level.FINE, "Closing the connection to {0} failed", master);
+        }
+    }
+
+    private void run() {
+        try {
+            while (!stopped) {
+                link = FeedReceiver.Link.CONNECTING;
+                try {
+                    follow();
+                } catch (SocketTimeoutException e) {
+                    warnOnce("no data from it for " + shared.config().timeoutSeconds() + " s");
+                } catch (IOException e) {
+                    warnOnce(ErrorText.of(e));
+                } catch (RuntimeException e) {
+                    if (!(e instanceof IllegalStateException) && !lastWarning.equals(ErrorText.of(e))) {
+                        LOG.log(Level.SEVERE, "Replication from " + master + " has met a bug in Redpoll", e);
+                    }
+                    position = RedisPosition.NONE; // the same bytes would fail again
+                    if (data.recovery().missingWrites().any()) {
+                        caughtUp = false;
+                    }
+                    warnOnce(ErrorText.of(e));
+                } finally {
+                    disconnected();
+                }
+                pause();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            buffer.close();
+        }
+    }
+
+    private void disconnected() {
+        closeConnection();
+        buffer.clear();
+        client.begin(0); // frees an open transaction
+        if (link == FeedReceiver.Link.CONNECTED) {
+            downSinceNs = data.time().nowNs();
+        }
+        link = FeedReceiver.Link.CONNECT;
+    }
+
+    private void pause() {
+        long untilNs = data.time().nowNs() + TimeUnit.MILLISECONDS.toNanos(Math.max(retryMs, fullRetryMs));
+        while (!stopped && data.time().nowNs() - untilNs < 0) {
+            data.time().parkNs(this, untilNs - data.time().nowNs());
+        }
+    }
+
+    /// Logs why the link is down, but only once, however often the connection is retried.
+    private void warnOnce(String reason) {
+        if (!stopped && !lastWarning.equals(reason)) {
+            lastWarning = reason;
+            LOG.log(Level.WARNING, "Not replicating from {0}, trying again: {1}", new Object[] {master, reason});
+        }
+    }
+
+    /// Connects and replicates until the connection fails, so it always ends with an exception.
+    private void follow() throws IOException, InterruptedException {
+        var config = shared.config();
+        int timeoutMs = (int) Math.min(Integer.MAX_VALUE, TimeUnit.SECONDS.toMillis(config.timeoutSeconds()));
+        retryMs = Math.min(RETRY_MS_MAX, retryMs * 2);
+        var plain = new OutgoingSocket();
+        socket = plain;
+        if (stopped) {
+            return;
+        }
+        try (var open =
+                new MasterConnection(plain, master, config, shared.tls(), Math.min(CONNECT_MS_MAX, timeoutMs))) {
+            var kind = open.ask("REPLCONF", SyncCommands.HAS_KEYS, "1");
+            if (kind.startsWith("+") || kind.endsWith(SyncCommands.NO_KEYS)) {
+                shared.switchToGrpc(this, kind.startsWith("+"));
+                throw new IOException("it is a Redpoll node now, switching to gRPC");
+            }
+            introduce(open, config);
+            open.timeoutMs(timeoutMs);
+            synchronize(open);
+            var acknowledging = Thread.ofVirtual().name("master-ack").start(() -> acknowledge(open));
+            try {
+                receive(open);
+            } finally {
+                acknowledging.interrupt(); // it would keep the connection's buffers for another second
+            }
+        }
+    }
+
+    private void introduce(MasterConnection open, ReplicationConfig config) throws IOException {
+        open.ask("REPLCONF", "listening-port", Integer.toString(shared.port()));
+        if (!config.announceHost().isEmpty()) {
+            open.ask("REPLCONF", "ip-address", config.announceHost());
+        }
+        open.ask("REPLCONF", "capa", "eof", "capa", "psync2");
+        open.ask("REPLCONF", "version", VALKEY_VERSION); // Redis refuses this option
+    }
+
+    /// Asks for the commands that are missing here. If the master does not have them any more, asks for all data.
+    private void synchronize(MasterConnection open) throws IOException, InterruptedException {
+        var known = position;
+        var reply = known.isKnown()
+                ? open.ask("PSYNC", known.replicationId(), Long.toString(known.offset() + 1))
+                : open.ask("PSYNC", "?", "-1");
+        var words = reply.split(" ", -1);
+        if (words[0].equals("+CONTINUE") && known.isKnown()) {
+            position = words.length > 1 ? known.under(words[1]) : known;
+            LOG.log(
+                    Level.INFO,
+                    "MASTER <-> REPLICA sync: {0} accepted a partial resynchronization from offset {1}",
+                    new Object[] {master, Long.toString(known.offset())});
+            linked();
+        } else if (words[0].equals("+FULLRESYNC") && words.length >= 3 && words[2].matches("[0-9]{1,18}")) {
+            link = FeedReceiver.Link.SYNC;
+            syncBytes = 0;
+            LOG.log(Level.INFO, "MASTER <-> REPLICA sync: full resynchronization from {0} with PSYNC", master);
+            replaceAll(open, new RedisPosition(words[1], Long.parseLong(words[2]), 0));
+            linked();
+        } else {
+            throw new IOException(reply.startsWith("-") ? "PSYNC was refused: " + reply.substring(1) : reply);
+        }
+    }
+
+    private void linked() {
+        client.begin(position.database());
+        replicationId = position.replicationId();
+        link = FeedReceiver.Link.CONNECTED;
+        hasMasterData = true;
+        isNamedAnew = false;
+        caughtUp = true;
+        lastWarning = "";
+        retryMs = RETRY_MS_MIN;
+        fullRetryMs = 0;
+        dataLoss.reset();
+        data.state().lift(ServingState.STALE);
+    }
+
+    /// Receives an RDB file, loads it next to the current data, and then replaces the current data. If there is no
+    /// memory for both, deletes the current data and loads the file again.
+    private void replaceAll(MasterConnection open, RedisPosition next) throws IOException, InterruptedException {
+        fullRetryMs = Math.clamp(fullRetryMs * 2, RETRY_MS_MAX, FULL_RETRY_MS_MAX);
+        var path = data.recovery().receivedRdb();
+        var database = new AtomicInteger();
+        try {
+            receiveFile(open, path);
+            var alive = Thread.ofVirtual().name("master-ack").start(() -> showLife(open));
+            var fresh = data.recovery().newKeyspace();
+            try {
+                if (!replaceAll(path, fresh, next, database::set)) {
+                    throw new IOException("replication was ended");
+                }
+            } finally {
+                fresh.close();
+                alive.interrupt();
+            }
+        } finally {
+            shared.disk().delete(path);
+        }
+        position = next.after(0, database.get());
+        LOG.log(Level.INFO, "MASTER <-> REPLICA sync: {0} keys as of offset {1} of {2}", new Object[] {
+            Long.toString(data.keys()), Long.toString(next.offset()), master
+        });
+    }
+
+    /// @return false if it was cancelled, so that nothing was changed
+    private boolean replaceAll(Path path, Keyspace fresh, RedisPosition next, IntConsumer database)
+            throws IOException, InterruptedException {
+        boolean[] isFull = {false};
+        BooleanSupplier givenUp = () -> {
+            // An empty file must reach the check for a master that has lost its data.
+            isFull[0] = !data.recovery().hasRoomFor(0) && hasKeys(fresh);
+            return stopped || isFull[0];
+        };
+        List<byte[]> libraries;
+        fresh.loadLimit().beginReplication();
+        try {
+            libraries = data.recovery().loadReceived(path, fresh, givenUp, database);
+        } catch (IOException | ReplicaFullException e) {
+            if (!isFull[0] && !fresh.loadLimit().isExceeded()) {
+                throw e;
+            }
+            fresh.deleteAll();
+            fresh.loadLimit().beginReplication();
+            return new DataReplacement(data, fresh, newEpoch())
+                    .runAfterDeletion(
+                            () -> data.recovery().loadReceived(path, fresh, () -> false, database), () -> stopped);
+        }
+        requireData(fresh, libraries, next);
+        return new DataReplacement(data, fresh, newEpoch()).run(libraries, () -> stopped);
+    }
+
+    private void receiveFile(MasterConnection open, Path path) throws IOException {
+        shared.disk().delete(path);
+        try (var file = shared.disk().append(path);
+                var out = new BufferedOutputStream(counting(Channels.newOutputStream(file)), PART_BYTES)) {
+            SnapshotTransfer.copy(open.in(), out);
+        }
+    }
+
+    private OutputStream counting(OutputStream out) {
+        return new FilterOutputStream(out) {
+            private long received;
+
+            @Override
+            public void write(byte[] bytes, int from, int length) throws IOException {
+                out.write(bytes, from, length);
+                received += length;
+                syncBytes = received;
+                heardAtNs = data.time().nowNs();
+            }
+        };
+    }
+
+    /// Protects this node's data from an empty master, which may have lost its data in a restart. The check does not
+    /// apply if an operator has just named the master.
+    private void requireData(Keyspace fresh, List<byte[]> libraries, RedisPosition next)
+            throws IOException, InterruptedException {
+        boolean isEmpty = libraries.isEmpty() && !hasKeys(fresh);
+        if (isEmpty
+                && !mayReplace()
+                && data.keys() > 0
+                && !next.replicationId().equals(replicationId)
+                && !dataLoss.allowsReplacement(master, "it is empty", () -> stopped)) {
+            throw new IOException(
+                    "it has no data, perhaps because it lost it in a restart. The %d keys here are kept. REPLICAOF %s %d here replaces them; REPLICAOF NO ONE here makes this node the master"
+                            .formatted(data.keys(), master.host(), master.port()));
+        }
+    }
+
+    private static boolean hasKeys(Keyspace keyspace) {
+        for (int database = 0; database < keyspace.databases(); database++) {
+            if (keyspace.size(database) > 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Promises the epoch that begins with the new data.
+    ///
+    /// @return a task that begins this epoch in the journal
+    private Runnable newEpoch() throws IOException {
+        long begun = shared.nextEpoch();
+        var coordinator = shared.promise(begun);
+        return () -> {
+            var journal = data.journal();
+            journal.resetTo(journal.end(), EpochTable.EMPTY);
+            journal.begin(begun, coordinator);
+            epoch = begun;
+        };
+    }
+
+    private void receive(MasterConnection open) throws IOException, InterruptedException {
+        var part = new byte[PART_BYTES];
+        while (!stopped) {
+            int read = open.in().read(part);
+            if (read < 0) {
+                throw new EOFException("the master closed the connection");
+            }
+            heardAtNs = data.time().nowNs();
+            throttle.await(read);
+            buffer.add(part, read);
+            long openBefore = client.openBytes();
+            long done = applyBuffer();
+            buffer.drop((int) done);
+            data.keyspace().afterReplicatedWrite();
+            position = position.after(openBefore + done - client.openBytes(), client.database());
+            if (client.takeAcknowledgementWanted()) {
+                sendAcknowledgement(open);
+            }
+        }
+    }
+
+    /// Runs the complete commands, and returns their size.
+    private long applyBuffer() throws InterruptedException {
+        LoadLimit.requireReplicaRoom(2 * client.openBytes()); // EXEC copies them to its record and to the journal
+        var limit = data.keyspace().loadLimit();
+        limit.beginReplication();
+        try {
+            long done = client.run(buffer.address(), buffer.size(), () -> stopped);
+            if (limit.isExceeded()) {
+                data.recovery().missingWrites().applyFailed();
+                throw new ReplicaFullException();
+            }
+            return done;
+        } finally {
+            limit.endReplication();
+        }
+    }
+
+    /// Sends heartbeats while data is being loaded, because nothing else is sent then.
+    private void showLife(MasterConnection open) {
+        try {
+            while (!Thread.currentThread().isInterrupted()) {
+                open.sendSignOfLife();
+                data.time().parkNs(this, ACKNOWLEDGE_NS);
+            }
+        } catch (IOException e) {
+            // The receiving thread gets the same error.
+        }
+    }
+
+    private void acknowledge(MasterConnection open) {
+        try {
+            while (!Thread.currentThread().isInterrupted()) {
+                sendAcknowledgement(open);
+                data.time().parkNs(this, ACKNOWLEDGE_NS);
+            }
+        } catch (IOException e) {
+            // The receiving thread gets the same error.
+        }
+    }
+
+    private void sendAcknowledgement(MasterConnection open) throws IOException {
+        var offset = Long.toString(position.offset());
+        long durable = durableOffset();
+        if (durable > 0) {
+            open.send("REPLCONF", "ACK", offset, "FACK", Long.toString(durable));
+        } else {
+            open.send("REPLCONF", "ACK", offset);
+        }
+    }
+
+    /// The master's offset up to which its writes are on disk here, for WAITAOF. This method remembers the current
+    /// offset together with the end of the journal. A later call returns that offset once the journal is durable up
+    /// to that end.
+    private synchronized long durableOffset() {
+        var journal = data.journal();
+        if (!journal.file().hasFile()) {
+            return 0;
+        }
+        if (markedEnd > 0 && journal.file().durable() >= markedEnd) {
+            durableOffset = markedOffset;
+            markedEnd = 0;
+        }
+        if (markedEnd == 0) {
+            markedOffset = position.offset(); // read first, so that all of its writes are already in the journal
+            markedEnd = journal.end();
+        }
+        return durableOffset;
+    }
+
+    /// This node is the source of its own journal, and begins a new epoch with each full resynchronization.
+    @Override
+    public @Nullable ReplicationChain upstream() {
+        return link == FeedReceiver.Link.CONNECTED ? new ReplicationChain(epoch, List.of()) : null;
+    }
+
+    @Override
+    public Master master() {
+        return master;
+    }
+
+    @Override
+    public FeedReceiver.Link link() {
+        return link;
+    }
+
+    /// As in Redis, nothing changes if the new master is the one to which this node is already connected.
+    @Override
+    public boolean suits(Master target) {
+        return master.isAt(target) && (link == FeedReceiver.Link.CONNECTED || !target.mayReplace() || mayReplace());
+    }
+
+    @Override
+    public boolean isCaughtUp() {
+        return caughtUp;
+    }
+
+    @Override
+    public boolean hasMasterData() {
+        return hasMasterData;
+    }
+
+    @Override
+    public boolean mayReplace() {
+        return isNamedAnew;
+    }
+
+    @Override
+    public boolean hasReplaced() {
+        return master.mayReplace()
+                && link == FeedReceiver.Link.CONNECTED
+                && (data.recovery().writer() == null || data.journal().file().durable() > 0);
+    }
+
+    @Override
+    public void replaced() {
+        master = master.withoutReplacing();
+    }
+
+    @Override
+    public long heardAtNs() {
+        return heardAtNs;
+    }
+
+    @Override
+    public String linkError() {
+        return lastWarning;
+    }
+
+    @Override
+    public long downSinceNs() {
+        return downSinceNs;
+    }
+
+    @Override
+    public long syncBytes() {
+        return syncBytes;
+    }
+
+    @Override
+    public long offset(Journal journal) {
+        return position.offset();
+    }
+}

@@ -1,0 +1,276 @@
+package io.redpoll.node.replication.psync;
+
+import io.netty.buffer.ByteBufAllocator;
+import io.redpoll.node.config.ReplicationConfig;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.persistence.Saver;
+import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.LocalData;
+import io.redpoll.node.session.Session;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.proto.resp.RespWriter;
+import io.redpoll.proto.rpc.Publication;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// The replicas that use Redis's own protocol, and the stream that they share. Safe for any thread.
+public final class RespReplicas implements AutoCloseable {
+    private static final Logger LOG = Logger.getLogger(RespReplicas.class.getName());
+    private static final int ID_BYTES = 20;
+    private static final byte[] PING = "*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII);
+
+    /// Each full resynchronization has a thread and a temporary file, which may outlive the connection.
+    public static final int FULL_SYNCS_MAX = 16;
+
+    /// Enough for the replies of a pipelined handshake. The limits for clients do not cover a replica's output.
+    private static final int PENDING_BYTES_MAX = 16 << 10;
+
+    private final Semaphore fullSyncPermits = new Semaphore(FULL_SYNCS_MAX);
+    private final Feeds feeds;
+    private final LocalData data;
+    private final Supplier<ReplicationConfig> config;
+    private final RandomGenerator random;
+
+    private volatile @Nullable CommandStream stream;
+
+    // Used only by the periodic task.
+    private long lookedAtNs;
+    private long pingedAtNs;
+    private long usedAtNs;
+
+    public RespReplicas(Feeds feeds, LocalData data, Supplier<ReplicationConfig> config, RandomGenerator random) {
+        this.feeds = feeds;
+        this.data = data;
+        this.config = config;
+        this.random = random;
+        this.lookedAtNs = data.time().nowNs();
+        this.pingedAtNs = lookedAtNs;
+        this.usedAtNs = lookedAtNs;
+    }
+
+    Feeds feeds() {
+        return feeds;
+    }
+
+    Semaphore fullSyncPermits() {
+        return fullSyncPermits;
+    }
+
+    MonotonicClock time() {
+        return data.time();
+    }
+
+    Saver saver() {
+        return data.saver();
+    }
+
+    /// The present stream; null if there is none or it has ended.
+    @Nullable
+    CommandStream stream() {
+        var current = stream;
+        return current == null || current.isOver() ? null : current;
+    }
+
+    /// SYNC: sends all data, then the stream.
+    void sync(Session session) {
+        begin(session, new RespReplica(this, session, false)).start();
+    }
+
+    /// PSYNC: continues the stream at the client's offset, or sends all data first.
+    ///
+    /// @param offset the offset of the first byte that the client does not have, counted from 1
+    void sync(Session session, String id, long offset) {
+        var replica = begin(session, new RespReplica(this, session, true));
+        var current = stream;
+        if (current != null && current.resume(replica, id, offset - 1)) {
+            feeds.countPartialSync();
+            LOG.log(Level.INFO, "Partial resynchronization of {0}:{1} from offset {2}, {3} bytes behind", new Object[] {
+                replica.host(),
+                Integer.toString(replica.port()),
+                Long.toString(offset),
+                Long.toString(current.end() - offset + 1)
+            });
+            replica.goOn("+CONTINUE" + (session.introduction().acceptsNewId() ? " " + id : "") + "\r\n");
+            return;
+        }
+        if (!id.equals("?")) {
+            feeds.countRefusedPartialSync();
+        }
+        replica.start();
+    }
+
+    /// Turns the client's connection into a replication stream. Replies to earlier commands are sent first,
+    /// because everything after them is replication data.
+    private RespReplica begin(Session session, RespReplica replica) {
+        if (all().size() >= Feeds.REPLICAS_MAX) {
+            throw CommandException.error(Feeds.TOO_MANY);
+        }
+        // A reply about data may have to wait for replicas or the disk, and the stream cannot wait behind it.
+        if (session.dependencies().hasReplyAboutData()
+                || session.reply().size() + session.connection().outputBytes() > PENDING_BYTES_MAX) {
+            throw CommandException.error("SYNC and PSYNC are invalid with pending output");
+        }
+        var before = session.reply().take();
+        if (before != null) {
+            session.connection().push(before, () -> {});
+        }
+        session.becomeReplica();
+        session.onDisconnect(this, () -> replica.end("the replica has disconnected"));
+        feeds.add(replica);
+        return replica;
+    }
+
+    /// Called at the moment of a snapshot, under all slot locks: the replica gets the stream from here on.
+    void join(RespReplica replica) {
+        var journal = data.journal();
+        journal.activate();
+        var current = stream;
+        if (current != null && current.join(replica, journal.end())) {
+            return;
+        }
+        var reader = journal.reader(journal.end());
+        if (reader == null) {
+            replica.end("the journal was reset");
+            return;
+        }
+        var id = new byte[ID_BYTES];
+        random.nextBytes(id);
+        var begun = new CommandStream(
+                HexFormat.of().formatHex(id), reader, () -> config.get().backlogBytes(), data.time());
+        begun.join(replica, journal.end());
+        stream = begun;
+        begun.start();
+    }
+
+    void left(RespReplica replica) {
+        feeds.remove(replica);
+        var current = stream;
+        if (current != null) {
+            current.leave(replica);
+        }
+    }
+
+    /// REPLCONF ACK. Ignored if the client is not a replica.
+    ///
+    /// @param durable the offset up to which the replica has the stream on disk; 0 if unknown
+    void acknowledged(Session session, long offset, long durable) {
+        for (var each : feeds.all()) {
+            if (each instanceof RespReplica replica && replica.session() == session) {
+                replica.acknowledged(offset, durable);
+                feeds.acknowledged();
+                return;
+            }
+        }
+    }
+
+    /// Asks all replicas for their offset, once the journal up to a position was sent to them.
+    public void askForAcknowledgements(long upTo) {
+        var current = stream;
+        if (current != null) {
+            current.askForAcknowledgements(upTo);
+        }
+    }
+
+    /// As in Redis, published messages are part of the stream. They are dropped if the process has no room.
+    public void published(Publication publication) {
+        var current = stream;
+        if (current == null
+                || current.isUnused()
+                || !MemoryCeiling.PROCESS.hasRoom(2L * publication.getPayload().size())) {
+            return;
+        }
+        var command = new RespWriter(ByteBufAllocator.DEFAULT);
+        command.array(3);
+        command.bulk(publication.getSharded() ? "SPUBLISH" : "PUBLISH");
+        command.bulk(publication.getChannel().asReadOnlyByteBuffer());
+        command.bulk(publication.getPayload().asReadOnlyByteBuffer());
+        var bytes = command.take();
+        if (bytes != null) {
+            current.add(bytes);
+        }
+    }
+
+    /// Called ten times a second.
+    ///
+    /// @param hasUpstream false if this node is a replica that has lost its own master
+    public void tick(boolean hasUpstream) {
+        long now = data.time().nowNs();
+        var replicas = all();
+        replicas.forEach(this::checkLimits);
+        if (now - lookedAtNs < TimeUnit.SECONDS.toNanos(1)) {
+            return;
+        }
+        lookedAtNs = now;
+        replicas.forEach(RespReplica::keepAlive);
+        var current = stream();
+        if (current == null) {
+            return;
+        }
+        var settings = config.get();
+        if (!current.isUnused()) {
+            usedAtNs = now;
+            // As in Redis, this node sends no PING if it is a replica that has lost its own master.
+            if (hasUpstream && now - pingedAtNs >= TimeUnit.SECONDS.toNanos(settings.pingPeriodSeconds())) {
+                pingedAtNs = now;
+                current.add(PING);
+            }
+        } else if (settings.backlogTtlSeconds() > 0
+                && now - usedAtNs > TimeUnit.SECONDS.toNanos(settings.backlogTtlSeconds())) {
+            LOG.log(
+                    Level.INFO,
+                    "Replication backlog freed after {0} seconds without connected replicas.",
+                    Long.toString(settings.backlogTtlSeconds()));
+            current.end("no replica needs it");
+        }
+    }
+
+    private List<RespReplica> all() {
+        return feeds.all().stream()
+                .filter(RespReplica.class::isInstance)
+                .map(RespReplica.class::cast)
+                .toList();
+    }
+
+    private void checkLimits(RespReplica replica) {
+        var limit = config.get().outputLimit();
+        long behind = replica.behind();
+        if ((limit.hardBytes() > 0 && behind > limit.hardBytes())
+                || replica.isTooSlow(behind, limit.softBytes(), limit.softSeconds())) {
+            replica.end("it is %d bytes behind, too much by client-output-buffer-limit".formatted(behind));
+        } else if (replica.isSilentFor(config.get().timeoutSeconds())) {
+            replica.end("it does not respond");
+        }
+    }
+
+    /// Disconnects all replicas. They get all data when they come back.
+    public void end(String reason) {
+        var current = stream;
+        if (current != null) {
+            current.end(reason);
+        }
+    }
+
+    /// Ends the stream, after all replicas have been disconnected.
+    @Override
+    public void close() {
+        var current = stream;
+        if (current == null) {
+            return;
+        }
+        current.end("the node stops");
+        try {
+            current.awaitEnd();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,195 @@
+package io.redpoll.node.replication.psync;
+
+import static io.redpoll.node.command.Command.runs;
+import static io.redpoll.node.command.Flag.ADMIN;
+import static io.redpoll.node.command.Flag.ALLOW_BUSY;
+import static io.redpoll.node.command.Flag.LOADING;
+import static io.redpoll.node.command.Flag.NOSCRIPT;
+import static io.redpoll.node.command.Flag.NO_ASYNC_LOADING;
+import static io.redpoll.node.command.Flag.NO_MULTI;
+import static io.redpoll.node.command.Flag.STALE;
+
+import com.google.common.base.Ascii;
+import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.command.Call;
+import io.redpoll.node.command.Command;
+import io.redpoll.node.command.Family;
+import io.redpoll.node.command.Group;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.replication.stream.LocalData;
+import io.redpoll.node.session.ReplicaIntroduction;
+import io.redpoll.node.shard.MasterState;
+import io.redpoll.platform.bytes.Slice;
+import java.util.function.BooleanSupplier;
+
+/// Redis's own replication protocol, in which a redis-server, redis-cli or a tool follows this node.
+public final class SyncCommands implements Family {
+    /// An option of REPLCONF that only a Redpoll node knows. It replies with OK, or with the error [#NO_KEYS].
+    static final String HAS_KEYS = "redpoll-keys";
+
+    static final String NO_KEYS = "This node has no keys";
+
+    private static final Slice UPGRADE = Slice.of("upgrade");
+
+    /// The maximum size of a host name including the terminating NUL, as in Redis (anet.h, NET_HOST_STR_LEN).
+    private static final int HOST_BYTES = 256;
+
+    private final RespReplicas replicas;
+    private final LocalData data;
+    private final MasterState masterState;
+    private final BooleanSupplier hasWholeData;
+
+    /// @param hasWholeData whether this node is the master, or a replica that is connected to the master
+    public SyncCommands(RespReplicas replicas, LocalData data, MasterState masterState, BooleanSupplier hasWholeData) {
+        this.replicas = replicas;
+        this.data = data;
+        this.masterState = masterState;
+        this.hasWholeData = hasWholeData;
+    }
+
+    @Override
+    public Group group() {
+        return Group.SERVER;
+    }
+
+    final Command sync = runs("sync", ADMIN, NO_ASYNC_LOADING, NO_MULTI, NOSCRIPT)
+            .does("Sends all data and then every write: the older form of PSYNC.")
+            .since("1.0.0", "O(N) where N is the number of keys")
+            .by(this::sync);
+
+    /// Replies with an RDB file as a bulk string without the trailing CRLF, and then with the stream of commands. Empty
+    /// lines may precede the file. Sends nothing if the client is already a replica.
+    void sync(Call call) {
+        if (!call.session().isReplica()) {
+            requireLink();
+            replicas.sync(call.session());
+        }
+    }
+
+    final Command psync = runs("psync replicationid offset", ADMIN, NO_ASYNC_LOADING, NO_MULTI, NOSCRIPT)
+            .does("Sends every write after an offset, or all data first.")
+            .since("2.8.0", "O(N) where N is the number of keys")
+            .arity(-3)
+            .by(this::psync);
+
+    /// Replies with CONTINUE, followed by the stream of commands; or with FULLRESYNC, an id and an offset, followed by
+    /// the same data as [#sync(Call)].
+    void psync(Call call) {
+        if (call.session().isReplica()) {
+            return;
+        }
+        if (call.count() > 3 && call.at(3).is("failover")) {
+            throw masterState.isMaster() ? CommandException.FAILOVER_TO_MASTER : CommandException.FAILOVER_OF_OTHER;
+        }
+        requireLink();
+        long offset = call.longAt(2);
+        replicas.sync(call.session(), call.at(1).toString(), offset);
+    }
+
+    private void requireLink() {
+        if (!hasWholeData.getAsBoolean()) {
+            throw CommandException.NO_MASTER_LINK;
+        }
+    }
+
+    final Command replconf = runs("replconf", ADMIN, LOADING, NOSCRIPT, STALE, ALLOW_BUSY)
+            .does("Used by replicas to announce their properties and to acknowledge writes.")
+            .since("3.0.0", "O(1)")
+            .arity(-1)
+            .by(this::replconf);
+
+    /// Replies with OK; ACK and GETACK have no reply.
+    void replconf(Call call) {
+        if (call.count() % 2 == 0) {
+            throw CommandException.SYNTAX;
+        }
+        var introduction = call.session().introduction();
+        for (int i = 1; i < call.count(); i += 2) {
+            var value = call.at(i + 1);
+            switch (Ascii.toLowerCase(call.at(i).toString())) {
+                case "listening-port" -> introduction.port((int) call.longAt(i + 1));
+                case "ip-address" -> {
+                    var host = host(value);
+                    call.session()
+                            .hold(2L * (host.length() - introduction.host().length()));
+                    introduction.host(host);
+                }
+                case "capa" -> introduction.capability(value.toString());
+                case "rdb-only" -> introduction.wantsOnlySnapshot(zeroOrOne(call, i + 1));
+                case "rdb-filter-only" -> filter(introduction, value.toString());
+                case "version" -> introduction.isValkey9(isValkey9(value));
+                case HAS_KEYS -> requireKeys(call, i);
+                case "ack" -> {
+                    acknowledge(call, i);
+                    return;
+                }
+                case "getack" -> {
+                    return;
+                }
+                default -> throw unrecognized(call, i);
+            }
+        }
+        call.reply().ok();
+    }
+
+    private static CommandException unrecognized(Call call, int index) {
+        return CommandException.error("Unrecognized REPLCONF option: " + call.at(index));
+    }
+
+    /// If `rename-command` has hidden UPGRADE, this node replies like Redis, so that the replica stays with PSYNC.
+    private void requireKeys(Call call, int index) {
+        if (data.commands().get().find(UPGRADE) == null) {
+            throw unrecognized(call, index);
+        }
+        if (data.state().is(ServingState.LOADING) || data.keys() == 0) {
+            throw CommandException.error(NO_KEYS);
+        }
+    }
+
+    /// Whether the replica is Valkey 9 or later. Only Valkey sends its version; Redis does not.
+    private static boolean isValkey9(Slice version) {
+        var number = version.toString().split("\\.", 2)[0];
+        return number.matches("[0-9]{1,4}") && Integer.parseInt(number) >= 9;
+    }
+
+    private static String host(Slice value) {
+        if (value.length() >= HOST_BYTES) {
+            throw CommandException.error(
+                    "REPLCONF ip-address provided by replica instance is too long: " + value.length() + " bytes");
+        }
+        return value.toString();
+    }
+
+    private static boolean zeroOrOne(Call call, int index) {
+        long value = call.longAt(index);
+        if (value < 0 || value > 1) {
+            throw CommandException.NOT_ZERO_OR_ONE;
+        }
+        return value == 1;
+    }
+
+    private static void filter(ReplicaIntroduction introduction, String wanted) {
+        boolean functions = false;
+        for (var part : wanted.split(" ", -1)) {
+            if (part.equalsIgnoreCase("functions")) {
+                functions = true;
+            } else if (!part.isEmpty()) {
+                throw CommandException.error("Unsupported rdb-filter-only option: " + part);
+            }
+        }
+        introduction.leavesOut(true, !functions);
+    }
+
+    /// Parses `ACK offset [FACK offset]`; the second offset is the one that the replica has on disk.
+    private void acknowledge(Call call, int index) {
+        var offset = call.at(index + 1);
+        if (!call.session().isReplica() || !offset.isLong()) {
+            return;
+        }
+        boolean isDurable = call.count() > index + 3
+                && call.at(index + 2).is("fack")
+                && call.at(index + 3).isLong();
+        replicas.acknowledged(
+                call.session(), offset.toLong(), isDurable ? call.at(index + 3).toLong() : 0);
+    }
+}

@@ -1,0 +1,135 @@
+package io.redpoll.node.replication.stream;
+
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.journal.Rewrite;
+import io.redpoll.node.store.Keyspace;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// The last step of a full resynchronization: replaces keys, functions and the journal's position at one moment. The
+/// old append-only file stays until the new one is complete.
+public final class DataReplacement {
+    private static final Logger LOG = Logger.getLogger(DataReplacement.class.getName());
+    private static final long TURN_MS = 50;
+
+    private final LocalData data;
+    private final Keyspace fresh;
+    private final Runnable resetJournal;
+
+    /// Loads the new keys.
+    @FunctionalInterface
+    public interface Loading {
+        /// Returns the texts of the new libraries of functions.
+        List<byte[]> run() throws IOException;
+    }
+
+    /// @param fresh the new keys; it contains the old ones afterwards
+    /// @param resetJournal run at the moment of the replacement, with all slots locked
+    public DataReplacement(LocalData data, Keyspace fresh, Runnable resetJournal) {
+        this.data = data;
+        this.fresh = fresh;
+        this.resetJournal = resetJournal;
+    }
+
+    /// Replaces all keys, all function libraries and the journal's position at one moment.
+    ///
+    /// @param libraries the texts of the new libraries of functions
+    /// @param givenUp asked repeatedly while this method waits for a running snapshot; if it returns true, the
+    ///     replacement is cancelled
+    /// @return false if it was cancelled, so that nothing was changed
+    /// @throws IllegalStateException if a library cannot be loaded: nothing was changed
+    public boolean run(List<byte[]> libraries, BooleanSupplier givenUp) throws InterruptedException {
+        var replacementOfLibraries = replacementOf(libraries);
+        if (!awaitTurn(givenUp)) {
+            return false;
+        }
+        end(replace(replacementOfLibraries));
+        return true;
+    }
+
+    /// Like [#run(List, BooleanSupplier)], if there is no memory for old and new data together: deletes the old data
+    /// before it loads the new.
+    ///
+    /// @throws IllegalStateException if the new data cannot be loaded: see [Recovery#restoreDeletedData()]
+    public boolean runAfterDeletion(Loading loading, BooleanSupplier givenUp) throws IOException, InterruptedException {
+        if (!awaitTurn(givenUp)) {
+            return false;
+        }
+        LOG.info("Not enough memory for old and new data: deleting the old data first. Clients get LOADING meanwhile");
+        @Nullable Rewrite[] begun = {null};
+        @Nullable Exception[] failure = {null};
+        data.recovery().loadAfterDeletion(() -> {
+            Runnable replacementOfLibraries;
+            try {
+                replacementOfLibraries = replacementOf(loading.run());
+            } catch (IOException | RuntimeException e) {
+                failure[0] = e;
+                fresh.deleteAll();
+                data.recovery().restoreDeletedData();
+                data.observers().dataReplaced();
+                return;
+            }
+            begun[0] = replace(replacementOfLibraries);
+        });
+        end(begun[0]);
+        if (failure[0] != null) {
+            throw new IllegalStateException(failure[0]);
+        }
+        return true;
+    }
+
+    /// Waits until no snapshot is in progress, and keeps others from beginning.
+    private boolean awaitTurn(BooleanSupplier givenUp) throws InterruptedException {
+        data.rewriter().cancel();
+        while (!data.cuts().awaitTurn(TURN_MS)) {
+            if (givenUp.getAsBoolean()) {
+                return false;
+            }
+            data.rewriter().cancel();
+        }
+        return true;
+    }
+
+    private @Nullable Rewrite replace(Runnable replacementOfLibraries) {
+        @Nullable Rewrite[] begun = {null};
+        data.cuts().beginApplying();
+        try {
+            data.keyspace().swapWith(fresh, () -> {
+                data.keyspace().countChange();
+                replacementOfLibraries.run();
+                resetJournal.run();
+                data.recovery().missingWrites().clear();
+                begun[0] = beginRewrite();
+            });
+            data.observers().dataReplaced();
+        } finally {
+            data.cuts().endApplying();
+        }
+        return begun[0];
+    }
+
+    private void end(@Nullable Rewrite begun) {
+        if (begun == null) {
+            data.cuts().endTurn();
+        } else {
+            data.rewriter().completeAfterReplacement(begun);
+        }
+    }
+
+    private Runnable replacementOf(List<byte[]> libraries) {
+        try {
+            return data.recovery().libraries().replacement(libraries);
+        } catch (CommandException e) {
+            throw new IllegalStateException("a library of functions cannot be loaded: " + e.getMessage(), e);
+        }
+    }
+
+    private @Nullable Rewrite beginRewrite() {
+        data.journal().activate();
+        var writer = data.recovery().writer();
+        return writer == null ? null : data.rewriter().beginAtReplacement(writer);
+    }
+}

@@ -1,0 +1,215 @@
+package io.redpoll.node.replication.stream;
+
+import io.redpoll.node.shard.Quorum;
+import io.redpoll.platform.process.HeapBudget;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.LongAccumulator;
+import java.util.concurrent.atomic.LongAdder;
+
+/// All replicas of this node: Redpoll nodes, and replicas that use Redis's protocol. Safe for any thread.
+public final class Feeds {
+    private static final long NS_PER_SECOND = 1_000_000_000;
+
+    /// Small enough that the messages in progress need little of the replica's heap.
+    private static final int PART_BYTES = 256 << 10;
+
+    /// The most replicas of each protocol. Each may have a thread, and a megabyte of unsent output.
+    public static final int REPLICAS_MAX = Math.clamp(HeapBudget.PEERS.bytesMax() / (512 << 10), 8, 128);
+
+    public static final String TOO_MANY = "max number of replicas reached";
+
+    private final List<Replica> feeds = new CopyOnWriteArrayList<>();
+    private final Quorum quorum = new Quorum();
+    private final List<AcknowledgementListener> listeners = new CopyOnWriteArrayList<>();
+    private final LongAdder fullSyncs = new LongAdder();
+    private final LongAdder partialSyncs = new LongAdder();
+    private final LongAdder refusedPartialSyncs = new LongAdder();
+    private final LongAdder droppedMessages = new LongAdder();
+    private final LongAccumulator receivedByFormer = new LongAccumulator(Math::max, 0);
+    private volatile int partBytes = PART_BYTES;
+
+    /// The most bytes of data in one message to a replica.
+    int partBytes() {
+        return partBytes;
+    }
+
+    /// For tests, which need small values to be sent in several parts as well.
+    public void partBytes(int bytes) {
+        partBytes = bytes;
+    }
+
+    /// The replicas that are Redpoll nodes, as the quorum for strict replication.
+    public Quorum quorum() {
+        return quorum;
+    }
+
+    /// Adds a listener. Listeners are called in the order in which they were added.
+    public void onAcknowledgement(AcknowledgementListener listener) {
+        listeners.add(listener);
+    }
+
+    /// Called by a replica's connection after each acknowledgement.
+    public void acknowledged() {
+        for (var listener : listeners) {
+            listener.replicaAcknowledged();
+        }
+    }
+
+    public void add(Replica feed) {
+        if (feed instanceof GrpcReplica node) {
+            quorum.add(node.feed());
+        }
+        feeds.add(feed);
+    }
+
+    public void remove(Replica feed) {
+        receivedByFormer.accumulate(feed.received());
+        feeds.remove(feed);
+        if (feed instanceof GrpcReplica node) {
+            quorum.remove(node.feed());
+        }
+    }
+
+    public void countFullSync() {
+        fullSyncs.increment();
+    }
+
+    public void countPartialSync() {
+        partialSyncs.increment();
+    }
+
+    public void countRefusedPartialSync() {
+        refusedPartialSyncs.increment();
+    }
+
+    /// `sync_full`: snapshots begun for replicas.
+    public long fullSyncs() {
+        return fullSyncs.sum();
+    }
+
+    /// `sync_partial_ok`: replicas that could continue from their position.
+    public long partialSyncs() {
+        return partialSyncs.sum();
+    }
+
+    /// `sync_partial_err`: replicas that could not continue from their position.
+    public long refusedPartialSyncs() {
+        return refusedPartialSyncs.sum();
+    }
+
+    public void endAll(String reason) {
+        feeds.forEach(feed -> feed.end(reason));
+    }
+
+    public boolean isEmpty() {
+        return feeds.isEmpty();
+    }
+
+    /// The number of published messages that were not delivered to a replica. A message counts once for each
+    /// replica that missed it.
+    LongAdder droppedMessages() {
+        return droppedMessages;
+    }
+
+    public List<Replica> all() {
+        return feeds;
+    }
+
+    /// The replicas that are Redpoll nodes.
+    public List<GrpcReplica> nodes() {
+        return feeds.stream()
+                .filter(GrpcReplica.class::isInstance)
+                .map(GrpcReplica.class::cast)
+                .toList();
+    }
+
+    /// Whether at least one Redpoll node follows and could become the master. Redis servers that follow do not
+    /// count.
+    public boolean isAnyNodeOnline() {
+        return nodes().stream().anyMatch(GrpcReplica::isOnline);
+    }
+
+    /// Whether a node that follows has a full disk.
+    public boolean isAnyDiskFull() {
+        return nodes().stream().anyMatch(feed -> feed.progress().isDiskFull());
+    }
+
+    /// How many nodes follow and have room on their disks.
+    public long nodesWithRoom() {
+        return nodes().stream()
+                .filter(feed -> feed.isOnline() && !feed.progress().isDiskFull())
+                .count();
+    }
+
+    /// Whether another node follows and has the journal up to a position.
+    public boolean isAnyNodeAt(long position) {
+        return nodes().stream().anyMatch(feed -> isAt(feed, position));
+    }
+
+    /// Like [#isAnyNodeAt(long)], for the nodes that an election could choose.
+    ///
+    /// @param replicas the IDs of all replicas of the shard
+    /// @param isStrict whether replicas with `replica-priority 0` can win. Otherwise they count only if all have it
+    public boolean isAnySuccessorAt(long position, Collection<String> replicas, boolean isStrict) {
+        var listed = nodes().stream()
+                .filter(feed -> replicas.contains(feed.nodeId()))
+                .toList();
+        var excluded = listed.stream()
+                .filter(GrpcReplica::isNeverElected)
+                .map(GrpcReplica::nodeId)
+                .toList();
+        boolean allCount = isStrict || excluded.containsAll(replicas);
+        return listed.stream().anyMatch(feed -> isAt(feed, position) && (allCount || !feed.isNeverElected()));
+    }
+
+    private static boolean isAt(GrpcReplica feed, long position) {
+        return feed.isOnline() && feed.received() >= position;
+    }
+
+    /// How many replicas have the journal up to a position.
+    public int received(long position) {
+        int count = 0;
+        for (var feed : feeds) {
+            if (feed.isOnline() && feed.received() >= position) {
+                count++;
+            }
+        }
+        return count;
+    }
+
+    /// Whether any replica has confirmed the journal up to a position since [#beginEpoch()], even if it has
+    /// disconnected: a replica that takes over closes its connection first.
+    public boolean wasReceived(long position) {
+        return received(position) > 0 || receivedByFormer.get() >= position;
+    }
+
+    /// Called when this node becomes the master, possibly with another journal than before.
+    public void beginEpoch() {
+        receivedByFormer.reset();
+    }
+
+    /// How many replicas have the journal on disk up to a position.
+    public int durable(long position) {
+        int count = 0;
+        for (var feed : feeds) {
+            if (feed.isOnline() && feed.durable() >= position && feed.durable() > 0) {
+                count++;
+            }
+        }
+        return count;
+    }
+
+    /// How many connected replicas have sent something within this many seconds. As in Redis, fractions of a
+    /// second are ignored.
+    public int good(int lagSecondsMax, long nowNs) {
+        int count = 0;
+        for (var feed : feeds) {
+            if (feed.isOnline() && (nowNs - feed.heardAtNs()) / NS_PER_SECOND <= lagSecondsMax) {
+                count++;
+            }
+        }
+        return count;
+    }
+}

@@ -1,0 +1,119 @@
+package io.redpoll.node.replication.stream;
+
+import com.google.protobuf.ByteString;
+import io.redpoll.node.journal.EpochTable;
+import io.redpoll.node.persistence.ReceivedCommands;
+import io.redpoll.node.replay.Applier;
+import io.redpoll.node.shard.FeedReceiver;
+import io.redpoll.node.store.Keyspace;
+import io.redpoll.node.store.ReplicaFullException;
+import io.redpoll.platform.process.MemoryCeiling;
+import java.io.IOException;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// A full resynchronization: the new data is collected beside the old. Keys, functions and the journal's position are
+/// replaced at one moment, when everything has arrived.
+///
+/// Used by the replica's thread. If the master fails before the end, everything stays as it was.
+public final class FullSync implements FeedReceiver.Resynchronization {
+    private final LocalData data;
+    private final BooleanSupplier isCancelled;
+    private final long start;
+    private final EpochTable history;
+    private final ReassemblyBuffer buffer;
+    private final MemoryThrottle throttle;
+    private final Keyspace fresh;
+    private final Applier applier;
+
+    /// Buffers the received commands on disk if there is no memory for old and new data together; otherwise null.
+    private final @Nullable ReceivedCommands file;
+
+    private boolean isWithin;
+    private boolean closed;
+
+    /// @param start journal position of the snapshot
+    /// @param history the epochs before that position
+    /// @param buffer an empty buffer for the received parts
+    /// @param memoryBytes how much memory the new data needs
+    /// @param isCancelled checked while [#replace()] waits for other snapshots
+    public FullSync(
+            LocalData data,
+            long start,
+            EpochTable history,
+            ReassemblyBuffer buffer,
+            long memoryBytes,
+            BooleanSupplier isCancelled)
+            throws IOException {
+        if (MemoryCeiling.LIMIT_BYTES > 0 && memoryBytes > MemoryCeiling.LIMIT_BYTES) {
+            throw new ReplicaFullException();
+        }
+        this.data = data;
+        this.isCancelled = isCancelled;
+        this.start = start;
+        this.history = history;
+        this.buffer = buffer;
+        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
+        this.file =
+                data.recovery().hasRoomFor(memoryBytes) ? null : data.recovery().receivedCommands();
+        this.fresh = data.recovery().newKeyspace();
+        fresh.loadLimit().beginReplication();
+        this.applier = data.applier(fresh);
+    }
+
+    /// Applies the complete commands, and keeps an incomplete one at the end.
+    @Override
+    public void add(ByteString commands, boolean more) throws IOException {
+        boolean begins = !isWithin;
+        isWithin = more;
+        if (file != null) {
+            if (begins) {
+                file.begin();
+            }
+            file.add(commands.asReadOnlyByteBuffer());
+            return;
+        }
+        if (begins) {
+            applier.begin();
+        }
+        throttle.await(commands.size());
+        buffer.add(commands);
+        buffer.drop(applier.applyComplete(buffer.address(), buffer.size()));
+        if (!more && buffer.size() > 0) {
+            throw new IllegalStateException("the snapshot ends within a command");
+        }
+    }
+
+    /// Replaces the old data by the new. The old append-only file stays until the new one is complete.
+    @Override
+    public boolean replace() throws IOException, InterruptedException {
+        var replacement = new DataReplacement(data, fresh, () -> data.journal().resetTo(start, history));
+        if (file == null) {
+            closeApplier();
+            return replacement.run(applier.libraries(), isCancelled);
+        }
+        return replacement.runAfterDeletion(
+                () -> {
+                    file.applyTo(applier);
+                    closeApplier();
+                    return applier.libraries();
+                },
+                isCancelled);
+    }
+
+    private void closeApplier() {
+        if (!closed) {
+            closed = true;
+            applier.close();
+        }
+    }
+
+    @Override
+    public void close() {
+        closeApplier();
+        fresh.close();
+        if (file != null) {
+            file.close();
+        }
+    }
+}

@@ -1,0 +1,375 @@
+package io.redpoll.node.replication.stream;
+
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientResponseObserver;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.redpoll.node.bus.Publications;
+import io.redpoll.node.shard.FeedReceiver;
+import io.redpoll.node.shard.Master;
+import io.redpoll.node.shard.ReplicationChain;
+import io.redpoll.proto.peer.PeerChannels;
+import io.redpoll.proto.peer.PeerErrors;
+import io.redpoll.proto.rpc.MasterMessage;
+import io.redpoll.proto.rpc.ReplicaMessage;
+import io.redpoll.proto.rpc.ReplicationGrpc;
+import io.redpoll.proto.rpc.StandbyRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The link to a master that is a Redpoll node: drives a [FeedReceiver] over a gRPC stream.
+///
+/// Everything runs on one event loop, which also reads the connections and serves no others. So it may block, and the
+/// master then waits. Other threads only start and stop the link and read its state for INFO. The event loop never
+/// takes a lock that its caller holds while it waits in [#stop()].
+public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
+    private static final long TICK_MS = 1_000;
+    private static final long BROADCAST_RETRY_MS = 1;
+
+    /// The connect timeout. It is short because, after a network failure, a new attempt succeeds at once, while an old
+    /// attempt waits for the system to retransmit its first packet.
+    private static final int CONNECT_MS_MAX = 1_000;
+
+    /// The limit for a master's message. Parts of data are smaller; published messages are limited by the queue
+    /// for a replica.
+    private static final int MESSAGE_BYTES_MAX = Publications.WAITING_BYTES_MAX + (64 << 10);
+
+    /// The flow-control window, as large as gRPC would choose for a fast, distant master. It is fixed, because
+    /// otherwise gRPC sends an additional PING for each message to measure the round-trip time.
+    private static final int WINDOW_BYTES = 8 << 20;
+
+    private final LocalData data;
+    private final ReplicaData copy;
+    private final PeerChannels peers;
+    private final EventLoop loop;
+    private final Consumer<MasterLink> onRedisServer;
+    private final FeedReceiver receiver;
+
+    /// Used only by the event loop.
+    private @Nullable Connections current;
+
+    private boolean isBroadcastScheduled;
+
+    /// They are cancelled at the end, because they would keep this link and its parsers in the heap.
+    private final Set<Future<?>> timers = ConcurrentHashMap.newKeySet();
+
+    /// Keeps the loop's queue from growing while a record waits for its locks.
+    private final AtomicBoolean isAckQueued = new AtomicBoolean();
+
+    /// @param loop must not be shut down while links use it
+    /// @param onRedisServer called if the master turns out to need PSYNC; must not block
+    /// @param newReceiver creates the replica that applies to `copy`
+    public GrpcLink(
+            LocalData data,
+            ReplicaData copy,
+            PeerChannels peers,
+            EventLoop loop,
+            Consumer<MasterLink> onRedisServer,
+            Function<FeedReceiver.Transport, FeedReceiver> newReceiver) {
+        this.data = data;
+        this.copy = copy;
+        this.peers = peers;
+        this.loop = loop;
+        this.onRedisServer = onRedisServer;
+        this.receiver = newReceiver.apply(this);
+    }
+
+    @Override
+    public void start() {
+        loop.execute(receiver::connect);
+        schedule(this::tick, TICK_MS);
+    }
+
+    private void tick() {
+        if (!receiver.isStopped()) {
+            receiver.tick();
+            copy.releaseCachedBlocks();
+            schedule(this::tick, TICK_MS);
+        }
+    }
+
+    private void received(MasterMessage message) {
+        receiver.received(message);
+        if (!isBroadcastScheduled) {
+            broadcast();
+        }
+    }
+
+    private void broadcast() {
+        isBroadcastScheduled = !receiver.isStopped() && !copy.tryBroadcast();
+        if (isBroadcastScheduled) {
+            schedule(this::broadcast, BROADCAST_RETRY_MS);
+        }
+    }
+
+    @Override
+    public void stop() {
+        receiver.stop();
+        copy.cancel();
+        var ended = new CompletableFuture<@Nullable Void>();
+        try {
+            loop.execute(() -> {
+                try {
+                    receiver.disconnect();
+                    copy.close();
+                } finally {
+                    timers.forEach(timer -> timer.cancel(false));
+                    ended.complete(null);
+                }
+            });
+        } catch (RejectedExecutionException closed) {
+            return;
+        }
+        ended.join();
+    }
+
+    @Override
+    public Master master() {
+        return receiver.master();
+    }
+
+    @Override
+    public FeedReceiver.Link link() {
+        return receiver.link();
+    }
+
+    @Override
+    public @Nullable ReplicationChain upstream() {
+        return receiver.upstream();
+    }
+
+    @Override
+    public boolean isCaughtUp() {
+        return receiver.isCaughtUp();
+    }
+
+    @Override
+    public boolean hasMasterData() {
+        return receiver.hasMasterData();
+    }
+
+    @Override
+    public boolean mayReplace() {
+        return receiver.mayReplace();
+    }
+
+    @Override
+    public boolean hasReplaced() {
+        return master().mayReplace()
+                && link() == FeedReceiver.Link.CONNECTED
+                && (data.recovery().writer() == null || data.journal().file().durable() > 0);
+    }
+
+    @Override
+    public void replaced() {
+        receiver.replaced();
+    }
+
+    @Override
+    public long heardAtNs() {
+        return receiver.heardAtNs();
+    }
+
+    @Override
+    public long downSinceNs() {
+        return receiver.downSinceNs();
+    }
+
+    @Override
+    public String linkError() {
+        return receiver.linkError();
+    }
+
+    @Override
+    public long syncBytes() {
+        return receiver.syncBytes();
+    }
+
+    @Override
+    public void durableMoved() {
+        try {
+            if (!isAckQueued.getAndSet(true)) {
+                loop.execute(this::acknowledge);
+            }
+        } catch (RejectedExecutionException closed) {
+            // The node is shutting down.
+        }
+    }
+
+    private void acknowledge() {
+        isAckQueued.set(false);
+        receiver.acknowledge();
+    }
+
+    @Override
+    public void connect(Master master) {
+        current = new Connections(master);
+    }
+
+    @Override
+    public void send(ReplicaMessage message) {
+        if (current != null) {
+            current.send(message);
+        }
+    }
+
+    @Override
+    public void disconnect() {
+        var ended = current;
+        current = null;
+        if (ended != null) {
+            ended.channels.forEach(ManagedChannel::shutdownNow);
+        }
+        copy.dropIncompleteRecord();
+    }
+
+    @Override
+    public void schedule(Runnable task, long delayMs) {
+        timers.removeIf(Future::isDone);
+        timers.add(loop.schedule(task, delayMs, TimeUnit.MILLISECONDS));
+    }
+
+    private void runOnLoop(Runnable callback) {
+        if (loop.inEventLoop()) {
+            callback.run();
+        } else {
+            loop.execute(callback);
+        }
+    }
+
+    /// One attempt to follow the master. The master may send the stream from the event loop that runs its
+    /// commands. So a standby connection is opened first, on which it sends heartbeats while a command blocks that
+    /// loop.
+    private final class Connections {
+        private final Master master;
+        private final List<ManagedChannel> channels = new ArrayList<>();
+        private @Nullable ReplicaMessage hello;
+        private @Nullable ClientCallStreamObserver<ReplicaMessage> up;
+
+        /// The newest acknowledgement, while the master does not read. It makes the earlier ones needless.
+        private @Nullable ReplicaMessage unsentAck;
+
+        Connections(Master master) {
+            this.master = master;
+        }
+
+        void send(ReplicaMessage message) {
+            if (up != null) {
+                unsentAck = message;
+                sendAck();
+            } else if (message.hasHello()) {
+                hello = message;
+                var request =
+                        StandbyRequest.newBuilder().setNodeId(message.getHello().getNodeId());
+                open(peers.to(master.host(), master.port()))
+                        .standby(request.build(), new Receiver<>(_ -> standbyHeartbeat()));
+            }
+        }
+
+        private void sendAck() {
+            var ack = unsentAck;
+            if (ack != null && up != null && up.isReady()) {
+                unsentAck = null;
+                up.onNext(ack);
+            }
+        }
+
+        private ReplicationGrpc.ReplicationStub open(NettyChannelBuilder builder) {
+            channels.add(builder.eventLoopGroup(loop)
+                    .executor(GrpcLink.this::runOnLoop)
+                    .disableRetry()
+                    .maxInboundMessageSize(MESSAGE_BYTES_MAX)
+                    .flowControlWindow(WINDOW_BYTES)
+                    .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX)
+                    .build());
+            return ReplicationGrpc.newStub(channels.getLast());
+        }
+
+        private void standbyHeartbeat() {
+            receiver.masterIsAlive();
+            if (up == null) {
+                openStream(peers.forReplication(master.host(), master.port()));
+            }
+        }
+
+        private void openStream(NettyChannelBuilder builder) {
+            up = (ClientCallStreamObserver<ReplicaMessage>)
+                    open(builder).stream(new Receiver<>(GrpcLink.this::received));
+            up.onNext(Objects.requireNonNull(hello));
+        }
+
+        private void broke(Throwable broken) {
+            // Operators search the log for these words.
+            var reason = (PeerErrors.isDenied(broken) ? "Unable to AUTH to MASTER: " : "") + PeerErrors.reason(broken);
+            if (PeerErrors.isOtherServer(broken)
+                    && receiver.isNamedByAddress()
+                    && !data.state().isClusterEnabled()) {
+                receiver.disconnect();
+                onRedisServer.accept(GrpcLink.this);
+            } else if (up == null && PeerErrors.isNotOffered(broken)) {
+                openStream(peers.forData(master.host(), master.port()));
+            } else if (PeerErrors.isMisconfigured(broken)) {
+                receiver.retryLater(reason);
+            } else {
+                receiver.retry(reason);
+            }
+        }
+
+        /// Passes on the messages of a call, until there is a newer attempt.
+        private final class Receiver<M> implements ClientResponseObserver<Object, M> {
+            private final Consumer<M> onMessage;
+
+            Receiver(Consumer<M> onMessage) {
+                this.onMessage = onMessage;
+            }
+
+            @Override
+            public void beforeStart(ClientCallStreamObserver<Object> call) {
+                call.setOnReadyHandler(Connections.this::sendAck);
+            }
+
+            private boolean isCurrent() {
+                return current == Connections.this && !receiver.isStopped();
+            }
+
+            @Override
+            public void onNext(M message) {
+                if (isCurrent()) {
+                    onMessage.accept(message);
+                }
+            }
+
+            /// Continues in another task, because the call may still be opening.
+            @Override
+            public void onError(Throwable broken) {
+                if (isCurrent()) {
+                    loop.execute(() -> {
+                        if (isCurrent()) {
+                            broke(broken);
+                        }
+                    });
+                }
+            }
+
+            @Override
+            public void onCompleted() {
+                if (isCurrent()) {
+                    receiver.reconnect();
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,351 @@
+package io.redpoll.node.replication.stream;
+
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.netty.channel.SingleThreadEventLoop;
+import io.redpoll.node.bus.Outbox;
+import io.redpoll.node.shard.Feed;
+import io.redpoll.node.shard.ReplicaProgress;
+import io.redpoll.node.shard.ReplicationChain;
+import io.redpoll.proto.rpc.Ack;
+import io.redpoll.proto.rpc.Hello;
+import io.redpoll.proto.rpc.MasterMessage;
+import io.redpoll.proto.rpc.Publication;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// A node that follows this one: drives a [Feed] over a gRPC stream.
+///
+/// A thread of this object greets the replica and sends the snapshot. After that, only the event loop of the
+/// connection sends, at most once in each of its turns. While gRPC's buffer is full, nothing is sent. So memory use
+/// has three parts, and each is bounded: gRPC's buffer; the journal (a reader that falls too far behind loses its
+/// position); and the records that writers add to a snapshot (see [SnapshotSender]).
+public final class GrpcReplica implements Replica, Feed.Transport {
+    private static final Logger LOG = Logger.getLogger(GrpcReplica.class.getName());
+    private static final long HEARTBEAT_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final int PUBLICATIONS_PER_TURN_MAX = 64;
+
+    private final LocalData data;
+    private final Feeds feeds;
+    private final Hello hello;
+    private final String host;
+    private final ServerCallStreamObserver<MasterMessage> down;
+    private final SingleThreadEventLoop loop;
+    private final Supplier<@Nullable ReplicationChain> upstream;
+    private final Feed feed;
+    private final Thread thread;
+    private final Outbox publications;
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
+    private final Runnable sendDue = this::sendDue;
+    private final Runnable endTurn = this::endTurn;
+
+    /// Whether [#sendDue()] runs in this or the next turn of the event loop, or has run in this one.
+    private final AtomicBoolean isScheduled = new AtomicBoolean();
+
+    /// Whether [#wake()] was called since [#sendDue()] last began.
+    private volatile boolean isWoken;
+
+    private volatile Stage stage = Stage.WAIT_BGSAVE;
+
+    /// Whether the event loop has taken over from the thread.
+    private volatile boolean isStreaming;
+
+    /// When [#wakePeriodically()] should run next.
+    private volatile long dueAtNs;
+
+    private volatile @Nullable Future<?> nextWake;
+    private volatile boolean isClosed;
+    private long timeoutNs;
+
+    /// @param host address of the replica: the one that it announces, otherwise that of the connection
+    /// @param loop the event loop of the connection
+    /// @param upstream the source of this node's journal; null while it is a replica that has lost its master
+    public GrpcReplica(
+            LocalData data,
+            Feeds feeds,
+            Feed.Term term,
+            Hello hello,
+            String host,
+            ServerCallStreamObserver<MasterMessage> down,
+            SingleThreadEventLoop loop,
+            Supplier<@Nullable ReplicationChain> upstream) {
+        this.data = data;
+        this.feeds = feeds;
+        this.hello = hello;
+        this.host = host;
+        this.down = down;
+        this.loop = loop;
+        this.upstream = upstream;
+        this.dueAtNs = data.time().nowNs();
+        this.publications = new Outbox(feeds.droppedMessages());
+        var limits = new Feed.Limits(feeds.partBytes(), HEARTBEAT_NS);
+        this.feed = new Feed(new Source(), this, data.journal(), feeds.quorum(), term, hello, limits, data.time());
+        this.thread = Thread.ofPlatform()
+                .name("feed " + host + ":" + hello.getPort())
+                .daemon()
+                .unstarted(this::synchronize);
+    }
+
+    /// @param timeoutSeconds `repl-timeout`
+    public void start(int timeoutSeconds) {
+        timeoutNs = TimeUnit.SECONDS.toNanos(timeoutSeconds);
+        thread.start();
+    }
+
+    Feed feed() {
+        return feed;
+    }
+
+    public String nodeId() {
+        return hello.getNodeId();
+    }
+
+    /// Whether it had `replica-priority 0` when it connected.
+    boolean isNeverElected() {
+        return hello.getNeverElected();
+    }
+
+    public ReplicaProgress progress() {
+        return feed.progress();
+    }
+
+    public String name() {
+        return "replica " + host + ":" + hello.getPort();
+    }
+
+    @Override
+    public String host() {
+        return host;
+    }
+
+    @Override
+    public int port() {
+        return hello.getPort();
+    }
+
+    @Override
+    public Stage stage() {
+        return feed.isOnline() ? Stage.ONLINE : stage;
+    }
+
+    @Override
+    public boolean isOnline() {
+        return feed.isOnline();
+    }
+
+    @Override
+    public long received() {
+        return progress().received();
+    }
+
+    @Override
+    public long durable() {
+        return progress().durable();
+    }
+
+    @Override
+    public long heardAtNs() {
+        return progress().heardAtNs();
+    }
+
+    @Override
+    public void end(String reason) {
+        feed.end(reason);
+    }
+
+    public void acknowledged(Ack ack) {
+        feed.acknowledged(ack);
+        feeds.acknowledged();
+    }
+
+    /// Queues a published message for the replica. Its order relative to the journal is not defined. Never blocks;
+    /// safe for any thread.
+    public void publish(Publication publication) {
+        if (!isOnline()) {
+            return;
+        }
+        if (publications.offer(publication)) {
+            wake();
+        } else if (hasWarned.compareAndSet(false, true)) {
+            LOG.log(Level.WARNING, "Pub/sub messages for {0} were lost: it reads them too slowly", name());
+        }
+    }
+
+    @Override
+    public boolean isReady() {
+        return down.isReady();
+    }
+
+    @Override
+    public void send(MasterMessage message) {
+        down.onNext(message);
+    }
+
+    @Override
+    public void wake() {
+        isWoken = true;
+        if (!isStreaming) {
+            LockSupport.unpark(thread);
+        } else if (isScheduled.compareAndSet(false, true)) {
+            try {
+                loop.execute(sendDue);
+            } catch (RejectedExecutionException stopped) {
+                close();
+            }
+        }
+    }
+
+    private void synchronize() {
+        try {
+            loop.execute(this::wakePeriodically);
+            if (!resume()) {
+                new SnapshotSender(data, feed, this, timeoutNs).run(() -> {
+                    feeds.countFullSync();
+                    stage = Stage.SEND_BULK;
+                });
+            }
+        } catch (InterruptedException | RuntimeException e) {
+            failed(e);
+        } finally {
+            if (feed.isOnline()) {
+                stage = Stage.ONLINE;
+                isStreaming = true;
+                wake();
+            } else {
+                close();
+            }
+        }
+    }
+
+    private boolean resume() {
+        long position = feed.resume();
+        if (position >= 0) {
+            feeds.countPartialSync();
+            LOG.log(Level.INFO, "Partial resynchronization of {0} from position {1}, {2} bytes behind", new Object[] {
+                name(), Long.toString(position), Long.toString(data.journal().end() - position)
+            });
+        }
+        return position >= 0;
+    }
+
+    private void failed(Exception failure) {
+        if (failure instanceof InterruptedException
+                || failure instanceof RejectedExecutionException
+                || failure instanceof StatusRuntimeException) {
+            end("the connection was lost");
+        } else {
+            LOG.log(Level.SEVERE, "Replication to " + name() + " failed", failure);
+            end("an internal error of the master");
+        }
+    }
+
+    /// Runs whenever a heartbeat may be due.
+    private void wakePeriodically() {
+        if (!isClosed) {
+            wake();
+            long leftNs = isStreaming ? feed.untilHeartbeatNs() : 0;
+            long delayNs = leftNs > 0 ? leftNs : HEARTBEAT_NS;
+            dueAtNs = data.time().nowNs() + delayNs;
+            nextWake = loop.schedule(this::wakePeriodically, delayNs, TimeUnit.NANOSECONDS);
+        }
+        if (isClosed) {
+            cancelWake();
+        }
+    }
+
+    /// The task would keep the replica's request in the heap, which is not charged any more.
+    private void cancelWake() {
+        var pending = nextWake;
+        if (pending != null) {
+            pending.cancel(false);
+        }
+    }
+
+    /// For how long a command has kept the event loop from looking at this stream; not positive if it has not.
+    public long stalledNs() {
+        return data.time().nowNs() - dueAtNs;
+    }
+
+    private void sendDue() {
+        isWoken = false;
+        if (feed.isOver()) {
+            close(); // `isScheduled` stays set, so this does not run again
+            return;
+        }
+        try {
+            if (down.isReady()) {
+                sendPublications();
+                feed.sendDue();
+            }
+        } catch (RuntimeException e) {
+            failed(e);
+        }
+        loop.executeAfterEventLoopIteration(endTurn);
+    }
+
+    /// The replica does not acknowledge these messages, so they do not postpone the next heartbeat.
+    private void sendPublications() {
+        for (int count = 0; count < PUBLICATIONS_PER_TURN_MAX && down.isReady(); count++) {
+            var next = publications.poll();
+            if (next == null) {
+                hasWarned.set(false);
+                return;
+            }
+            down.onNext(MasterMessage.newBuilder().setPublication(next).build());
+        }
+        wake();
+    }
+
+    /// Allows the next [#sendDue()] only now, so that the event loop reads its sockets in between.
+    private void endTurn() {
+        isScheduled.set(false);
+        if (isWoken || !feed.sleep()) {
+            wake();
+        }
+    }
+
+    private void close() {
+        isClosed = true;
+        cancelWake();
+        publications.close();
+        var last = feed.close();
+        feeds.remove(this);
+        try {
+            if (!down.isCancelled()) {
+                down.onNext(last);
+                down.onCompleted();
+            }
+        } catch (StatusRuntimeException | IllegalStateException | RejectedExecutionException gone) {
+            // The replica has disconnected, so there is nobody to notify.
+        }
+    }
+
+    private final class Source implements Feed.Node {
+        @Override
+        public long keys() {
+            return data.keys();
+        }
+
+        @Override
+        public long usedMemory() {
+            return data.keyspace().usedMemory();
+        }
+
+        @Override
+        public long resumableFrom() {
+            return data.recovery().missingWrites().resumableFrom();
+        }
+
+        @Override
+        public @Nullable ReplicationChain upstream() {
+            return upstream.get();
+        }
+    }
+}

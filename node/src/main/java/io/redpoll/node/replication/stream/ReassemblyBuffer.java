@@ -1,0 +1,100 @@
+package io.redpoll.node.replication.stream;
+
+import com.google.protobuf.ByteString;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.node.store.LoadLimit;
+import io.redpoll.platform.bytes.BufferTooLongException;
+import io.redpoll.platform.bytes.GrowingBuffers;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.process.ForcedReservation;
+import io.redpoll.platform.process.MemoryCeiling;
+import java.nio.ByteBuffer;
+
+/// Collects bytes that arrive in parts into one contiguous block outside the heap. Used by one thread.
+///
+/// It grows with the bytes that have arrived, not with the announced length. The memory of a large record is freed
+/// after use.
+public final class ReassemblyBuffer implements AutoCloseable {
+    /// Somewhat more than the size of the largest record, or of the largest command of a snapshot.
+    /// Under a memory limit, there must also be room for its copies in the journal and in the data.
+    private static final long BYTES_MAX = Math.min(
+            BufferTooLongException.BYTES_MAX,
+            MemoryCeiling.LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.LIMIT_BYTES / 3);
+
+    private static final int KEPT_BYTES = 1 << 20;
+
+    private final ForcedReservation copies = new ForcedReservation(MemoryCeiling.PROCESS);
+    private ByteBuf buffer = allocate();
+
+    private static ByteBuf allocate() {
+        return UnpooledByteBufAllocator.DEFAULT.directBuffer(KEPT_BYTES);
+    }
+
+    /// @throws IllegalStateException if all parts together are larger than any record
+    void add(ByteString part) {
+        part.copyTo(room(part.size()));
+    }
+
+    /// Like [#add(ByteString)], with the first bytes of an array.
+    public void add(byte[] part, int length) {
+        room(length).put(part, 0, length);
+    }
+
+    /// Makes room for the next part, and adds its length to the size.
+    private ByteBuffer room(int length) {
+        int size = size();
+        if (length > BYTES_MAX - size) {
+            throw new IllegalStateException(
+                    "a record or command of more than %d bytes, the largest possible".formatted(BYTES_MAX));
+        }
+        if (size > KEPT_BYTES) {
+            copies.grow(2L * size); // in the journal and in the data
+            LoadLimit.requireReplicaRoom(size); // it is copied when the buffer grows, and when it is applied
+        }
+        buffer = GrowingBuffers.makeRoom(buffer, length);
+        buffer.writerIndex(size + length);
+        return buffer.internalNioBuffer(size, length);
+    }
+
+    /// Address of the bytes, aligned to 8; valid until the next change.
+    public long address() {
+        return buffer.memoryAddress();
+    }
+
+    public int size() {
+        return buffer.writerIndex();
+    }
+
+    /// Removes the first `bytes` bytes, and moves the rest to the start.
+    public void drop(int bytes) {
+        int left = size() - bytes;
+        if (left == 0) {
+            clear();
+        } else if (bytes > 0) {
+            copies.close();
+            Memory.move(address() + bytes, address(), left);
+            buffer.writerIndex(left);
+            if (left <= KEPT_BYTES && buffer.capacity() > 4 * KEPT_BYTES) {
+                var large = buffer;
+                buffer = allocate().writeBytes(large);
+                large.release();
+            }
+        }
+    }
+
+    public void clear() {
+        copies.close();
+        if (buffer.capacity() > KEPT_BYTES) {
+            buffer.release();
+            buffer = allocate();
+        }
+        buffer.clear();
+    }
+
+    @Override
+    public void close() {
+        copies.close();
+        buffer.release();
+    }
+}

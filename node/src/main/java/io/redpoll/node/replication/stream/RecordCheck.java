@@ -1,0 +1,79 @@
+package io.redpoll.node.replication.stream;
+
+import io.redpoll.node.command.CommandFinder;
+import io.redpoll.node.command.CommandMemory;
+import io.redpoll.node.command.CommandTable;
+import io.redpoll.node.journal.Frame;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.resp.Requests;
+import io.redpoll.proto.resp.RespLimits;
+import io.redpoll.proto.resp.RespReader;
+
+/// Checks a record of the master before it enters the journal. The append-only file gets its bytes unchanged, and
+/// the node does not start if they are anything but known writes. Used by one thread.
+final class RecordCheck {
+
+    private final int databases;
+    private final CommandFinder finder;
+    private final RespReader reader = new RespReader(RespLimits.MASTER);
+    private final Requests requests = new Requests();
+    private final Slice word = new Slice();
+
+    RecordCheck(CommandTable table, int databases) {
+        this.databases = databases;
+        this.finder = new CommandFinder(table, true);
+    }
+
+    /// @param frame the address of a complete frame with commands
+    /// @throws IllegalStateException if the record is refused
+    void check(long frame) {
+        requireDatabase(Frame.db(frame));
+        boolean isTransaction = (Frame.flags(frame) & Frame.TRANSACTION) != 0;
+        long end = Frame.payload(frame) + Frame.length(frame);
+        try {
+            for (long at = Frame.payload(frame); at < end; at = requests.end(0)) {
+                requests.clear();
+                long next = reader.read(at, end, requests, 1);
+                if (requests.count() == 0
+                        || requests.start(0) != at
+                        || requests.isInline(0)
+                        || (next < end && !isTransaction)) {
+                    throw new IllegalStateException("a record is malformed, or has too many arguments for the heap");
+                }
+                checkCommand(isTransaction);
+            }
+        } finally {
+            reader.reset();
+            requests.shrink();
+        }
+    }
+
+    private void checkCommand(boolean isTransaction) {
+        var command = finder.find(requests, 0);
+        if (!command.isJournalled() || !command.accepts(requests.arguments(0))) {
+            throw new IllegalStateException(
+                    "a record holds the unknown write '" + argument(0).begin(64) + "'");
+        }
+        if (!CommandMemory.heapHasRoomFor(requests.arguments(0))) {
+            throw new IllegalStateException("a record has too many arguments for the heap");
+        }
+        if (!command.isWrite && command.name.equals("select")) {
+            long database = argument(1).isLong() ? argument(1).toLong() : -1;
+            if (!isTransaction || database < 0) {
+                throw new IllegalStateException("a record holds an invalid SELECT");
+            }
+            requireDatabase(database);
+        }
+    }
+
+    private Slice argument(int index) {
+        return word.point(requests.address(0, index), requests.length(0, index));
+    }
+
+    private void requireDatabase(long database) {
+        if (database >= databases) {
+            throw new IllegalStateException(
+                    "it uses database %d, and there are %d here (databases)".formatted(database, databases));
+        }
+    }
+}

@@ -1,0 +1,233 @@
+package io.redpoll.node.replication.stream;
+
+import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.journal.EpochTable;
+import io.redpoll.node.journal.Frame;
+import io.redpoll.node.replay.Applier;
+import io.redpoll.node.shard.FeedReceiver;
+import io.redpoll.node.shard.Master;
+import io.redpoll.node.store.LoadLimit;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.proto.rpc.Frames;
+import io.redpoll.proto.rpc.Publication;
+import io.redpoll.proto.rpc.Welcome;
+import java.io.IOException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Changes this node's data as a [FeedReceiver] decides. Used by the event loop of one [GrpcLink].
+public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
+    private static final long CONGESTED_NS = 1_000_000;
+    private static final long TURN_MS = 200;
+
+    private final LocalData data;
+    private final DataLossPolicy dataLoss;
+    private final Consumer<Publication> onPublished;
+    private final ReassemblyBuffer buffer = new ReassemblyBuffer();
+    private final MemoryThrottle throttle;
+    private final RecordCheck records;
+    private @Nullable Applier applier;
+
+    /// When the last broadcast has ended, and how long it has taken.
+    private long broadcastEndNs;
+
+    private long broadcastNs;
+    private volatile boolean isCancelled;
+
+    /// @param onPublished receives the messages that are published on the master
+    public ReplicaData(LocalData data, DataLossPolicy dataLoss, Consumer<Publication> onPublished) {
+        this.data = data;
+        this.dataLoss = dataLoss;
+        this.onPublished = onPublished;
+        this.records = new RecordCheck(data.commands().get(), data.keyspace().databases());
+        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
+    }
+
+    /// Ends all waits soon. Called by any thread.
+    void cancel() {
+        isCancelled = true;
+    }
+
+    @Override
+    public long keys() {
+        return data.keys();
+    }
+
+    @Override
+    public boolean lacksWrite() {
+        return data.recovery().missingWrites().any();
+    }
+
+    @Override
+    public boolean isDiskFull() {
+        return data.state().is(ServingState.DISK_FULL);
+    }
+
+    @Override
+    public boolean allowsReplacement(Master master, String loss) throws IOException, InterruptedException {
+        return dataLoss.allowsReplacement(master, loss, () -> isCancelled);
+    }
+
+    @Override
+    public boolean savesUnrelatedData(Master master) throws InterruptedException {
+        return dataLoss.savesUnrelatedData(master, () -> isCancelled);
+    }
+
+    @Override
+    public boolean cutTo(long position) throws IOException, InterruptedException {
+        data.rewriter().cancel();
+        while (!data.cuts().awaitTurn(TURN_MS)) {
+            if (isCancelled) {
+                return false;
+            }
+            data.rewriter().cancel();
+        }
+        data.cuts().beginApplying();
+        try {
+            return data.recovery().cutTo(position);
+        } finally {
+            data.observers().dataReplaced();
+            data.cuts().endApplying();
+            data.cuts().endTurn();
+        }
+    }
+
+    @Override
+    public void countLost(long bytes) {
+        data.recovery().countUndone(bytes);
+    }
+
+    @Override
+    public FullSync resynchronize(Welcome welcome, EpochTable history) throws IOException {
+        return new FullSync(
+                data, welcome.getStartOffset(), history, buffer, welcome.getMemoryBytes(), () -> isCancelled);
+    }
+
+    @Override
+    public void append(Frames frames) {
+        long offset = frames.getOffset() - buffer.size();
+        buffer.add(frames.getBytes());
+        if (frames.getMore()) {
+            throttle.await(frames.getBytes().size());
+            return;
+        }
+        check(buffer.address(), buffer.size());
+        throttle.await(2L * buffer.size()); // for the journal and for the data
+        LoadLimit.requireReplicaRoom(2L * buffer.size());
+        data.journal().requireEnd(offset);
+        applyAndAppend(offset);
+    }
+
+    /// Records that fail are kept, because a newer version may be able to apply them. But not under a memory limit, or
+    /// if the heap was short: the commands that have not run may be too large for the next start.
+    private void applyAndAppend(long offset) {
+        var limit = data.keyspace().loadLimit();
+        data.cuts().beginApplying();
+        limit.beginReplication();
+        boolean mayKeep = MemoryCeiling.LIMIT_BYTES == 0;
+        try {
+            apply(buffer.address(), buffer.size());
+            mayKeep = true;
+        } finally {
+            limit.endReplication();
+            try {
+                if (mayKeep && !limit.isExceeded()) {
+                    data.journal().appendFrames(offset, buffer.address(), buffer.size());
+                }
+            } finally {
+                data.cuts().endApplying();
+            }
+        }
+        buffer.clear();
+    }
+
+    /// Keeps records out of the journal with which the append-only file could not be loaded.
+    private void check(long address, int length) {
+        Frame.requireWhole(address, length);
+        try {
+            for (long frame = address; frame < address + length; frame += Frame.size(frame)) {
+                if ((Frame.flags(frame) & (Frame.EPOCH | Frame.NOOP)) == 0) {
+                    records.check(frame);
+                }
+            }
+        } catch (IllegalStateException e) {
+            data.recovery().missingWrites().applyFailed();
+            throw e;
+        }
+    }
+
+    private void apply(long address, int length) {
+        try {
+            if (applier == null) {
+                applier = data.applier(data.keyspace());
+                applier.deferBroadcasts();
+            }
+            for (long frame = address; frame < address + length; frame += Frame.size(frame)) {
+                if ((Frame.flags(frame) & (Frame.EPOCH | Frame.NOOP)) == 0) {
+                    applier.apply(Frame.db(frame), Frame.payload(frame), Frame.length(frame));
+                }
+            }
+            data.keyspace().loadLimit().require(length); // for the journal
+        } catch (RuntimeException | StackOverflowError | AssertionError e) {
+            data.recovery().missingWrites().applyFailed();
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /// Sends the broadcasts of the applied writes to tracking clients, unless that would take more than half of this
+    /// thread's time.
+    ///
+    /// @return false if they wait for a later call
+    boolean tryBroadcast() {
+        if (applier == null || !applier.hasBroadcasts()) {
+            return true;
+        }
+        long beganNs = data.time().nowNs();
+        if (broadcastNs > 0 && beganNs - broadcastEndNs < broadcastNs) {
+            return false;
+        }
+        applier.broadcast();
+        broadcastEndNs = data.time().nowNs();
+        broadcastNs = broadcastEndNs - beganNs;
+        return true;
+    }
+
+    /// Called periodically, so that the defragmenter can free the memory around these blocks.
+    void releaseCachedBlocks() {
+        if (applier != null) {
+            applier.releaseCachedBlocks();
+        }
+    }
+
+    /// Called when the connection has ended.
+    void dropIncompleteRecord() {
+        buffer.clear();
+    }
+
+    @Override
+    public void awaitDisk() {
+        while (data.journal().file().isCongested() && !isCancelled && !isDiskFull()) {
+            data.time().parkNs(this, CONGESTED_NS);
+        }
+    }
+
+    @Override
+    public void linked() {
+        dataLoss.reset();
+        data.state().lift(ServingState.STALE);
+    }
+
+    @Override
+    public void published(Publication publication) {
+        onPublished.accept(publication);
+    }
+
+    @Override
+    public void close() {
+        if (applier != null) {
+            applier.broadcast();
+            applier.close();
+        }
+        buffer.close();
+    }
+}

@@ -1,0 +1,107 @@
+package io.redpoll.node.replication.stream;
+
+import io.redpoll.node.persistence.RespSnapshotEncoder;
+import io.redpoll.node.shard.Feed;
+import io.redpoll.node.store.Snapshot;
+import java.io.UncheckedIOException;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Takes a snapshot and sends it to a replica, on a thread that may wait. If writers add too many records to the
+/// snapshot before a slow replica takes them, the feed ends.
+///
+/// @param timeoutNs how long a replica may not read; no other snapshot can begin meanwhile
+record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeoutNs) {
+    private static final Logger LOG = Logger.getLogger(SnapshotSender.class.getName());
+    private static final int BATCH_BYTES = 256 << 10;
+    private static final long TURN_MS = 100;
+    private static final long CHECK_NS = TimeUnit.SECONDS.toNanos(1);
+
+    /// Returns when the feed is online or has ended.
+    ///
+    /// @param onBegin run when no other snapshot is in the way
+    void run(Runnable onBegin) throws InterruptedException {
+        while (!data.cuts().awaitTurn(TURN_MS)) {
+            if (feed.isOver()) {
+                return;
+            }
+            if (replica.isReady()) {
+                feed.sendHeartbeatIfDue();
+            }
+        }
+        try (var text = data.recovery().newRespEncoder()) {
+            onBegin.run();
+            send(text);
+        } catch (UncheckedIOException e) {
+            feed.end("the master has no room for the snapshot");
+        } finally {
+            data.cuts().endTurn();
+        }
+    }
+
+    private void send(RespSnapshotEncoder text) {
+        long beganNs = data.time().nowNs();
+        var snapshot = data.cuts().cut(text, () -> {
+            feed.markSnapshot();
+            text.libraries(data.recovery().libraries().texts());
+        });
+        long start = feed.beginSnapshot();
+        boolean isComplete = snapshot.run(() -> drain(snapshot, text, BATCH_BYTES));
+        drain(snapshot, text, 1);
+        if (!isComplete || text.isOverrun() || feed.isOver()) {
+            feed.end("the snapshot was cancelled");
+            return;
+        }
+        feed.endSnapshot();
+        LOG.log(Level.INFO, "Full resynchronization of {0}: {1} keys as of position {2} in {3} ms", new Object[] {
+            replica.name(),
+            Long.toString(text.records()),
+            Long.toString(start),
+            Long.toString(TimeUnit.NANOSECONDS.toMillis(data.time().nowNs() - beganNs))
+        });
+    }
+
+    /// Sends the collected bytes, if there are enough for a message. No lock is held, because this may wait for the
+    /// replica.
+    private void drain(Snapshot snapshot, RespSnapshotEncoder text, int bytesMin) {
+        while (awaitRoom(snapshot, text) && text.size() >= bytesMin) {
+            var piece = text.take();
+            if (piece == null) {
+                return;
+            }
+            try {
+                for (int at = 0; at < piece.readableBytes() && awaitRoom(snapshot, text); ) {
+                    at += feed.sendSnapshot(piece.memoryAddress() + at, piece.readableBytes() - at);
+                }
+            } finally {
+                piece.release();
+            }
+        }
+        if (feed.isOver()) {
+            snapshot.cancel();
+        }
+    }
+
+    /// Waits until gRPC accepts more. Returns false if the feed has ended.
+    private boolean awaitRoom(Snapshot snapshot, RespSnapshotEncoder text) {
+        long beganNs = data.time().nowNs();
+        while (!feed.isOver()) {
+            if (text.isOverrun()) {
+                feed.end("the replica takes the snapshot too slowly");
+            } else if (snapshot.isCancelled()) {
+                feed.end("the snapshot was cancelled");
+            } else if (replica.isReady()) {
+                return true;
+            } else if (replica.stalledNs() > CHECK_NS && data.cuts().isAwaited()) {
+                // The command that blocks the event loop may be the one that waits for this snapshot to end.
+                feed.end("a command needs a snapshot of its own");
+            } else if (data.time().nowNs() - beganNs > timeoutNs) {
+                feed.end("the replica has not read the snapshot within repl-timeout");
+            } else {
+                data.time().parkNs(this, CHECK_NS);
+            }
+        }
+        return false;
+    }
+}
