@@ -102,7 +102,7 @@ final class ClusterParts implements AutoCloseable {
                 dispatch.internalClients,
                 dispatch.flushCount::get,
                 oldCopies,
-                control::takeNow,
+                control::applyNow,
                 member::isSafe);
         formerSlots = new ReturningSlotGuard(state, peers, keyspace, slotReceiver::deleteCopies);
         var ownShard = new ClusterMeetService.OwnShard(member::shardId, member::isMaster, () -> keyspace.size(0) > 0);

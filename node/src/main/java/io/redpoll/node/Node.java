@@ -302,7 +302,7 @@ public final class Node implements AutoCloseable {
         config.afterRewrite(_ -> member.configurationRewritten(ReplicationConfig.isMasterSetOutsideFile(config)));
         member.requireLease(config.follow(now -> ClusterConfig.of(now).nodeTimeoutMs() > 0, member::requireLease));
         migrations = new KeyMigrator(state, dispatch.keysInTransit, dispatch.internalClients, peers, tls, timer);
-        config.follow(ReplicationConfig::of, next -> member.reassess());
+        config.follow(ReplicationConfig::of, next -> member.applyServingLimits());
         member.configure(config.follow(StrictConfig::of, next -> {
             next.check();
             member.configure(next);
@@ -338,7 +338,7 @@ public final class Node implements AutoCloseable {
                 this);
         health = new NodeHealth(state, member, shutdown, loops);
         var replicaBroadcast = member.broadcast();
-        member.onPublication(message -> BusService.takeOfMaster(channels, message, replicaBroadcast::passOn));
+        member.onPublication(message -> BusService.deliverFromMaster(channels, message, replicaBroadcast::forward));
         var greeting = new NodeHelloInfo(
                 ServerConfig.dialect(config),
                 state,
@@ -356,9 +356,9 @@ public final class Node implements AutoCloseable {
                 channels,
                 tracking,
                 () -> new StatsSection.Synchronizations(
-                        member.feeds().fullSyncs(),
-                        member.feeds().partialSyncs(),
-                        member.feeds().refusedPartialSyncs()),
+                        member.replicas().fullSyncs(),
+                        member.replicas().partialSyncs(),
+                        member.replicas().refusedPartialSyncs()),
                 defragmenter::statistics);
         LongSupplier operations = () -> counters.sum(loop -> loop.commands) + keyspace.changes();
         blockingTasks = new PeriodicTasks(blockingTimer, operations);
@@ -468,7 +468,7 @@ public final class Node implements AutoCloseable {
         commands = table(families, config);
         accounts.load(commands);
         if (control != null) {
-            accounts.joinCluster(userChanges, control.kept().getUsers(), stateDirectory.path(), commands);
+            accounts.joinCluster(userChanges, control.savedMap().getUsers(), stateDirectory.path(), commands);
             blockingTasks.add(() -> userChanges.publishEdits(commands));
             control.checkUsers(next -> userChanges.canLoad(next, commands));
             control.onMap(map -> userChanges.applyClusterUsers(map.map().getUsers(), commands));
@@ -620,7 +620,7 @@ public final class Node implements AutoCloseable {
 
     private void take(ClusterMap map) {
         if (cluster != null) {
-            cluster.control().takeNow(map);
+            cluster.control().applyNow(map);
         }
     }
 

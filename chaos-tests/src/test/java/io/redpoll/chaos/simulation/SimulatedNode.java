@@ -142,7 +142,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         assignment = new ShardAssignment(role, this);
 
         quorum.voters(nodeId -> assignment.isVoter(state.slots(), nodeId) && agreement.isCounted(nodeId));
-        journal.file().onDurable(position -> durableMoved());
+        journal.file().onDurable(position -> onDurable());
     }
 
     private AofLoadResult load(SimulatedDataset into) throws IOException {
@@ -463,7 +463,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         }
     }
 
-    private void durableMoved() {
+    private void onDurable() {
         var following = link;
         if (following != null) {
             following.acknowledge();

@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 final class BackupSending implements StreamObserver<BackupRequest> {
     private static final Logger LOG = Logger.getLogger(BackupSending.class.getName());
     private static final int PART_BYTES = 256 << 10;
-    private static final int CUT_WITHIN_SECONDS = 30;
+    private static final int REQUEST_SECONDS_MAX = 30;
     private static final String NOT_MASTER = "the node is not the master of its shard";
-    private static final long PATIENCE_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /// How often the tool gets an empty part as a heartbeat while the file is written. The tool times out after five
     /// minutes without a message.
@@ -42,22 +42,22 @@ final class BackupSending implements StreamObserver<BackupRequest> {
 
     private final ShardMember member;
     private final MonotonicClock clock;
-    private final ServerCallStreamObserver<BackupReply> down;
+    private final ServerCallStreamObserver<BackupReply> replies;
     private final Thread thread;
-    private final CountDownLatch asked = new CountDownLatch(1);
+    private final CountDownLatch snapshotRequested = new CountDownLatch(1);
     private final CompletableFuture<@Nullable Void> finished = new CompletableFuture<>();
     private volatile boolean ended;
 
     // Used only by the sending thread.
-    private boolean isCut;
+    private boolean hasSnapshot;
     private long waitedMs;
     private long sentAtNs;
     private String failure = "the data could not be written: the log says why";
 
-    BackupSending(ShardMember member, ServerCallStreamObserver<BackupReply> down, MonotonicClock clock) {
+    BackupSending(ShardMember member, ServerCallStreamObserver<BackupReply> replies, MonotonicClock clock) {
         this.member = member;
         this.clock = clock;
-        this.down = down;
+        this.replies = replies;
         this.thread = Thread.ofPlatform().name("backup").daemon().unstarted(this::run);
     }
 
@@ -66,7 +66,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
         if (message.hasPrepare() && !ended && thread.getState() == Thread.State.NEW) {
             thread.start();
         } else if (message.hasCut()) {
-            asked.countDown();
+            snapshotRequested.countDown();
         }
     }
 
@@ -77,10 +77,10 @@ final class BackupSending implements StreamObserver<BackupRequest> {
                     .write(
                             new Saver.Contents(true, true, RdbVersion.AUTO),
                             this::awaitRequest,
-                            this::cut,
-                            this::isGivenUp);
+                            this::onSnapshotStart,
+                            this::isCancelled);
             if (file == null) {
-                down.onError(Status.ABORTED.withDescription(failure).asRuntimeException());
+                replies.onError(Status.ABORTED.withDescription(failure).asRuntimeException());
                 return;
             }
             try (file) {
@@ -88,12 +88,12 @@ final class BackupSending implements StreamObserver<BackupRequest> {
             }
         } catch (IOException e) {
             LOG.log(Level.WARNING, "The temporary file of a backup cannot be written or read", e);
-            down.onError(Status.INTERNAL.withDescription("the disk failed").asRuntimeException());
+            replies.onError(Status.INTERNAL.withDescription("the disk failed").asRuntimeException());
         } catch (InterruptedException e) {
-            down.onError(Status.UNAVAILABLE.withDescription("the node stops").asRuntimeException());
+            replies.onError(Status.UNAVAILABLE.withDescription("the node stops").asRuntimeException());
         } catch (RuntimeException e) {
             LOG.log(Level.SEVERE, "The data for a backup cannot be sent", e);
-            down.onError(Status.INTERNAL
+            replies.onError(Status.INTERNAL
                     .withDescription("an internal error of the node")
                     .asRuntimeException());
         } finally {
@@ -113,35 +113,35 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     /// Tells the tool once that the node is ready, and waits for its request.
     private boolean awaitRequest(long milliseconds) throws InterruptedException {
         if (waitedMs == 0) {
-            down.onNext(BackupReply.newBuilder()
+            replies.onNext(BackupReply.newBuilder()
                     .setReady(CutReady.getDefaultInstance())
                     .build());
         }
-        if (asked.await(milliseconds, TimeUnit.MILLISECONDS)) {
+        if (snapshotRequested.await(milliseconds, TimeUnit.MILLISECONDS)) {
             return true;
         }
         waitedMs += milliseconds;
         if (!member.isMaster()) {
             fail(NOT_MASTER); // a rollback or a full resynchronization may wait for this snapshot
-        } else if (waitedMs >= TimeUnit.SECONDS.toMillis(CUT_WITHIN_SECONDS)) {
-            fail("cluster-cli did not request the snapshot within " + CUT_WITHIN_SECONDS + " s");
+        } else if (waitedMs >= TimeUnit.SECONDS.toMillis(REQUEST_SECONDS_MAX)) {
+            fail("cluster-cli did not request the snapshot within " + REQUEST_SECONDS_MAX + " s");
         }
         return false;
     }
 
     /// Called at the moment of the snapshot, under all slot locks. If databases are emptied later, the
     /// backup fails, because a snapshot of another moment would not match those of other shards.
-    private void cut() {
-        if (isCut) {
+    private void onSnapshotStart() {
+        if (hasSnapshot) {
             fail("the databases were emptied meanwhile");
             return;
         }
-        isCut = true;
+        hasSnapshot = true;
         if (!member.isMaster()) {
             fail(NOT_MASTER);
             return;
         }
-        down.onNext(BackupReply.newBuilder()
+        replies.onNext(BackupReply.newBuilder()
                 .setCut(CutMade.newBuilder()
                         .setShardId(member.shardId())
                         .setNodeId(member.nodeId())
@@ -153,10 +153,10 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     }
 
     /// Whether the backup was cancelled. Called repeatedly while the file is written, so it also sends the heartbeats.
-    private boolean isGivenUp() {
-        if (isCut && !ended && clock.nowNs() - sentAtNs >= HEARTBEAT_NS) {
+    private boolean isCancelled() {
+        if (hasSnapshot && !ended && clock.nowNs() - sentAtNs >= HEARTBEAT_NS) {
             sentAtNs = clock.nowNs();
-            down.onNext(BackupReply.newBuilder()
+            replies.onNext(BackupReply.newBuilder()
                     .setPart(FilePart.getDefaultInstance())
                     .build());
         }
@@ -173,14 +173,14 @@ final class BackupSending implements StreamObserver<BackupRequest> {
         var buffer = ByteBuffer.allocate(PART_BYTES);
         sentAtNs = clock.nowNs();
         for (long at = 0; at < size && !ended; ) {
-            if (!down.isReady()) {
+            if (!replies.isReady()) {
                 if (clock.nowNs() - sentAtNs > UNREAD_NS_MAX) {
-                    down.onError(Status.ABORTED
+                    replies.onError(Status.ABORTED
                             .withDescription("cluster-cli does not read the file")
                             .asRuntimeException());
                     return;
                 }
-                clock.parkNs(this, PATIENCE_NS);
+                clock.parkNs(this, POLL_NS);
                 continue;
             }
             int length = file.read(buffer.clear(), at);
@@ -189,14 +189,14 @@ final class BackupSending implements StreamObserver<BackupRequest> {
             }
             at += length;
             sentAtNs = clock.nowNs();
-            down.onNext(BackupReply.newBuilder()
+            replies.onNext(BackupReply.newBuilder()
                     .setPart(FilePart.newBuilder()
                             .setBytes(ByteString.copyFrom(buffer.flip()))
                             .setLast(at == size))
                     .build());
         }
         if (!ended) {
-            down.onCompleted();
+            replies.onCompleted();
         }
     }
 
@@ -207,7 +207,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     /// The tool has disconnected.
     void end() {
         ended = true;
-        asked.countDown();
+        snapshotRequested.countDown();
         LockSupport.unpark(thread);
     }
 

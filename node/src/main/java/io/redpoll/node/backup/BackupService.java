@@ -23,23 +23,23 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
 
     @Override
     public StreamObserver<BackupRequest> snapshot(StreamObserver<BackupReply> observer) {
-        var down = (ServerCallStreamObserver<BackupReply>) observer;
-        var sending = new BackupSending(member, down, member.data().time());
+        var replies = (ServerCallStreamObserver<BackupReply>) observer;
+        var sender = new BackupSending(member, replies, member.data().time());
         if (!permits.tryAcquire()) {
-            sending.end();
-            down.onError(Status.RESOURCE_EXHAUSTED
+            sender.end();
+            replies.onError(Status.RESOURCE_EXHAUSTED
                     .withDescription("too many backups at the same time")
                     .asRuntimeException());
-            return sending;
+            return sender;
         }
         Runnable end = () -> {
-            sending.end();
-            sending.afterThread(permits::release);
+            sender.end();
+            sender.afterThread(permits::release);
         };
         // With a handler, sending to a client that has disconnected is not an error.
-        down.setOnCancelHandler(end);
-        down.setOnCloseHandler(end);
-        down.setOnReadyHandler(sending::ready);
-        return sending;
+        replies.setOnCancelHandler(end);
+        replies.setOnCloseHandler(end);
+        replies.setOnReadyHandler(sender::ready);
+        return sender;
     }
 }

@@ -95,11 +95,11 @@ final class BusConnection {
         } else if (!outbox.offer(publication)) {
             warn("it reads them too slowly");
         } else if (scheduled.compareAndSet(false, true)) {
-            onThread(this::send);
+            runOnThread(this::send);
         }
     }
 
-    private void onThread(Runnable task) {
+    private void runOnThread(Runnable task) {
         try {
             thread.execute(task);
         } catch (RejectedExecutionException ending) {
@@ -182,7 +182,7 @@ final class BusConnection {
             loop.execute(() -> QUEUED_GROUPS.release(GROUP_BYTES));
         } else {
             awaitsLoop = true;
-            loop.execute(() -> onThread(this::loopCaughtUp));
+            loop.execute(() -> runOnThread(this::loopCaughtUp));
         }
     }
 
@@ -191,7 +191,7 @@ final class BusConnection {
         send();
     }
 
-    private void broke(Stream broken) {
+    private void onFailure(Stream broken) {
         if (stream == broken) {
             retryLater();
         }
@@ -221,7 +221,7 @@ final class BusConnection {
 
     void close() {
         closed = true;
-        onThread(() -> {
+        runOnThread(() -> {
             disconnect();
             outbox.close();
         });
@@ -239,7 +239,7 @@ final class BusConnection {
         @Override
         public void beforeStart(ClientCallStreamObserver<Publication> beginning) {
             call = beginning;
-            beginning.setOnReadyHandler(() -> onThread(BusConnection.this::send));
+            beginning.setOnReadyHandler(() -> runOnThread(BusConnection.this::send));
         }
 
         @Override
@@ -247,12 +247,12 @@ final class BusConnection {
 
         @Override
         public void onError(Throwable broken) {
-            onThread(() -> broke(this));
+            runOnThread(() -> onFailure(this));
         }
 
         @Override
         public void onCompleted() {
-            onThread(() -> broke(this));
+            runOnThread(() -> onFailure(this));
         }
     }
 }

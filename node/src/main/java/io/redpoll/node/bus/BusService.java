@@ -34,7 +34,7 @@ public final class BusService extends BusGrpc.BusImplBase {
     /// Delivers a message from this node's master to all subscribers here, without delaying the replication for long.
     ///
     /// @param replicas gets a copy. The original may keep its whole encoded message, which can be much larger
-    public static void takeOfMaster(Channels channels, Publication publication, Consumer<Publication> replicas) {
+    public static void deliverFromMaster(Channels channels, Publication publication, Consumer<Publication> replicas) {
         ifCopyFits(publication, () -> {
             var channel = publication.getChannel().toByteArray();
             var payload = publication.getPayload().toByteArray();

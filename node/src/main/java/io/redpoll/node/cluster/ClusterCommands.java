@@ -145,12 +145,12 @@ public final class ClusterCommands implements Family {
     /// Replies with an array of at most `count` names.
     void getkeysinslot(Call call) {
         slots();
-        long wanted = call.longAt(3);
+        long requested = call.longAt(3);
         int slot = slotAt(call, 2);
-        if (wanted < 0) {
+        if (requested < 0) {
             throw CommandException.error("Invalid number of keys");
         }
-        int max = (int) Math.min(wanted, Integer.MAX_VALUE);
+        int max = (int) Math.min(requested, Integer.MAX_VALUE);
         int mark = call.reply().size();
         call.expect(Math.min(max, keyspace.size(KEY_COUNT_DB, slot)));
         call.control().withSlot(call, slot, () -> {

@@ -132,7 +132,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         if (control.isMember()) {
             hosting.resume(state.slots().map());
         } else {
-            hosting.resumeIfNeeded(control.kept());
+            hosting.resumeIfNeeded(control.savedMap());
         }
     }
 
@@ -540,8 +540,8 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                 unassigning.unlock();
             }
         }
-        var wanted = SlotRanges.of(slots);
-        for (int slot = wanted.nextSetBit(0); slot >= 0; slot = wanted.nextSetBit(slot + 1)) {
+        var requested = SlotRanges.of(slots);
+        for (int slot = requested.nextSetBit(0); slot >= 0; slot = requested.nextSetBit(slot + 1)) {
             var failure = formerSlots.deleteCopies(slot, state.slots().self());
             if (failure != null) {
                 return failure;
@@ -564,10 +564,10 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// so here such a slot stays with its owner. The exception is a slot in which this master has keys of its own,
     /// after an interrupted move: `redis-cli --cluster fix` deletes the slot in order to give it to the node with
     /// most keys.
-    private @Nullable String unassign(BitSet wanted) throws InterruptedException, ExecutionException {
+    private @Nullable String unassign(BitSet requested) throws InterruptedException, ExecutionException {
         var slots = state.slots();
         var byMaster = new LinkedHashMap<String, BitSet>();
-        for (int slot : wanted.stream().toArray()) {
+        for (int slot : requested.stream().toArray()) {
             var owner = slots.shardOfSlot(slot);
             if (owner == null) {
                 return "Slot " + slot + " is already unassigned";
@@ -614,7 +614,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                 own.set(slot, !remove);
             }
         }
-        control.takeDraft(
+        control.applyDraft(
                 draft(control.self(), former == null ? newShardId() : former.getId(), SlotRanges.ranges(own)));
         return null;
     }

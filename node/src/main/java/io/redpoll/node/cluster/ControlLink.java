@@ -50,7 +50,7 @@ public final class ControlLink implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ControlLink.class.getName());
     private static final long RETRY_MS = 200;
     private static final long ANSWER_SECONDS = 10;
-    private static final long TAKE_SECONDS = 2;
+    private static final long APPLY_SECONDS = 2;
 
     /// Long, because a node that does not use the map of its new cluster yet could enter a second one.
     private static final long JOIN_SECONDS = 30;
@@ -104,8 +104,8 @@ public final class ControlLink implements AutoCloseable {
         this.file = new MapFile(directory);
         this.names = new SentinelHostNames(directory);
         this.executor = executor;
-        this.nextMap = new PendingMap(this::take, executor);
-        this.joinedMap = new PendingMap(this::takeJoined, executor);
+        this.nextMap = new PendingMap(this::applyMap, executor);
+        this.joinedMap = new PendingMap(this::applyJoinedMap, executor);
     }
 
     /// Adds a listener to new maps.
@@ -121,7 +121,7 @@ public final class ControlLink implements AutoCloseable {
     }
 
     /// The map that is saved on disk; an empty one if there is none.
-    public ClusterMap kept() throws IOException {
+    public ClusterMap savedMap() throws IOException {
         return file.read();
     }
 
@@ -130,14 +130,14 @@ public final class ControlLink implements AutoCloseable {
     ///
     /// @throws IOException if the kept map cannot be read
     public void start() throws IOException {
-        var kept = file.read();
+        var savedMap = file.read();
         names.read();
-        var slots = new SlotMap(kept, self.getId());
+        var slots = new SlotMap(savedMap, self.getId());
         if (slots.node(self.getId()) != null) {
             state.slots(slots);
         }
         if (self.getHost().isEmpty()) {
-            locate(kept);
+            locate(savedMap);
         }
         executor.execute(() -> {
             listeners.forEach(listener -> listener.accept(state.slots()));
@@ -147,9 +147,9 @@ public final class ControlLink implements AutoCloseable {
 
     /// Finds the address by which the other nodes reach this machine. If none of their names can be resolved, as while
     /// their containers are down, the node keeps the address that it had before.
-    private void locate(ClusterMap kept) {
+    private void locate(ClusterMap savedMap) {
         long beganNs = System.nanoTime();
-        for (var node : kept.getNodesList()) {
+        for (var node : savedMap.getNodesList()) {
             boolean isInTime = System.nanoTime() - beganNs < HostLookups.SEARCH_NS_MAX;
             if (isInTime && !node.getId().equals(self.getId()) && HostAndPort.isValid(node.getHost(), node.getPort())) {
                 try {
@@ -221,8 +221,8 @@ public final class ControlLink implements AutoCloseable {
     }
 
     /// The addresses to try for a sentinel that was last known at this address: see [SentinelHostNames].
-    List<HostAndPort> places(HostAndPort sentinel) {
-        return names.places(sentinel);
+    List<HostAndPort> candidateAddresses(HostAndPort sentinel) {
+        return names.candidateAddresses(sentinel);
     }
 
     /// Whether this node is in a cluster: its map has this node, and is not a draft.
@@ -231,7 +231,7 @@ public final class ControlLink implements AutoCloseable {
         return slots.version() > 0 && slots.node(self.getId()) != null;
     }
 
-    private void take(ClusterMap map) {
+    private void applyMap(ClusterMap map) {
         if (map.getVersion() <= state.slots().version() || !isUsable(map)) {
             return;
         }
@@ -311,7 +311,7 @@ public final class ControlLink implements AutoCloseable {
     /// to it before it joined a cluster. Returns when the map is in use.
     ///
     /// @throws IOException if the draft cannot be saved
-    void takeDraft(ClusterMap draft) throws IOException {
+    void applyDraft(ClusterMap draft) throws IOException {
         file.write(draft);
         runNow(() -> {
             streams.disconnect();
@@ -324,7 +324,7 @@ public final class ControlLink implements AutoCloseable {
     ///
     /// @throws IOException if the saved map cannot be replaced
     public void forgetDraft() throws IOException {
-        takeDraft(ClusterMap.getDefaultInstance());
+        applyDraft(ClusterMap.getDefaultInstance());
     }
 
     /// Runs a task on the link's thread and returns when it is done. Must not be called on that thread.
@@ -333,8 +333,8 @@ public final class ControlLink implements AutoCloseable {
     }
 
     /// Uses a map that did not come over this link. Returns when all listeners have been called.
-    public void takeNow(ClusterMap map) {
-        offerAndWait(nextMap, map, TAKE_SECONDS);
+    public void applyNow(ClusterMap map) {
+        offerAndWait(nextMap, map, APPLY_SECONDS);
     }
 
     /// Uses the map of a cluster that this node has just joined. The map and the sentinels of a previous cluster are
@@ -343,14 +343,14 @@ public final class ControlLink implements AutoCloseable {
         offerAndWait(joinedMap, map, JOIN_SECONDS);
     }
 
-    private void takeJoined(ClusterMap map) {
+    private void applyJoinedMap(ClusterMap map) {
         var own = state.slots();
         if (!isMember()
                 && (isOfAnotherCluster(map) || (map.getVersion() <= own.version() && !needsOwnSentinel(own.map())))) {
             streams.disconnect();
             use(ClusterMap.getDefaultInstance());
         }
-        take(map);
+        applyMap(map);
     }
 
     /// Whether the cluster of this map depends on the sentinel inside this node.
@@ -426,11 +426,11 @@ public final class ControlLink implements AutoCloseable {
                 answer,
                 stub -> stub.withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
                         .propose(proposal, new Answer<>(answer)));
-        return answer.thenCompose(this::takeMapOf);
+        return answer.thenCompose(this::applyMapOf);
     }
 
     /// Uses the map of a reply. The result has this node's map instead, because many replies may wait at once.
-    CompletableFuture<ProposalReply> takeMapOf(ProposalReply reply) {
+    CompletableFuture<ProposalReply> applyMapOf(ProposalReply reply) {
         var reason = reply.getReason();
         var outcome = ProposalReply.newBuilder()
                 .setAccepted(reply.getAccepted())
@@ -557,7 +557,7 @@ public final class ControlLink implements AutoCloseable {
             var all = new ArrayList<HostAndPort>();
             slots.map().getSentinelsList().stream()
                     .flatMap(SentinelAddresses::of)
-                    .forEach(sentinel -> all.addAll(places(sentinel)));
+                    .forEach(sentinel -> all.addAll(candidateAddresses(sentinel)));
             all.removeAll(sentinels());
             var nodes = slots.nodes();
             if (slots.hasSentinelsInNodes() && !nodes.isEmpty()) {
@@ -569,7 +569,7 @@ public final class ControlLink implements AutoCloseable {
 
         @Override
         public void received(ClusterMap map) {
-            take(map);
+            applyMap(map);
         }
     }
 

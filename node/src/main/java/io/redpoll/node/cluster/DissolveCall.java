@@ -87,7 +87,7 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
     private void leave() throws IOException {
         var own = Objects.requireNonNull(
                 control.slots().shardOfNode(control.self().getId()));
-        control.takeDraft(ClusterMeetService.draft(control.self(), own.getId(), own.getSlotsList()));
+        control.applyDraft(ClusterMeetService.draft(control.self(), own.getId(), own.getSlotsList()));
         isSentinelSuspended = false;
         hosting.deleteUnlessRunning();
         LOG.info("This node has left its empty cluster, because CLUSTER MEET merges it into another one");

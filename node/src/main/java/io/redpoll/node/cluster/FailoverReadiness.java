@@ -58,8 +58,9 @@ public final class FailoverReadiness {
     }
 
     private static boolean expectsSentinels(ClusterMap map) {
-        long up = map.getNodesList().stream().filter(node -> !node.getFailing()).count();
-        return EmbeddedSentinel.isGroupForming(map) && up >= EmbeddedSentinel.FAULT_TOLERANT_COUNT;
+        long healthyNodes =
+                map.getNodesList().stream().filter(node -> !node.getFailing()).count();
+        return EmbeddedSentinel.isGroupForming(map) && healthyNodes >= EmbeddedSentinel.FAULT_TOLERANT_COUNT;
     }
 
     /// Waits until this node could replace its new master. A timeout is no error, because replication goes on.

@@ -34,7 +34,7 @@ final class SentinelHostNames {
     private final AtomicReference<Map<String, String>> nameOfAddress = new AtomicReference<>(Map.of());
 
     /// The addresses that were last looked up in DNS.
-    private final AtomicReference<Set<String>> asked = new AtomicReference<>(Set.of());
+    private final AtomicReference<Set<String>> lastLookedUp = new AtomicReference<>(Set.of());
 
     /// Whether a thread waits for its turn to look up addresses.
     private final AtomicBoolean isQueued = new AtomicBoolean();
@@ -59,7 +59,7 @@ final class SentinelHostNames {
                 .map(SentinelEntry::getHost)
                 .filter(host -> NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host))
                 .collect(Collectors.toSet());
-        if (!addresses.isEmpty() && !addresses.equals(asked.getAndSet(addresses)) && !isQueued.getAndSet(true)) {
+        if (!addresses.isEmpty() && !addresses.equals(lastLookedUp.getAndSet(addresses)) && !isQueued.getAndSet(true)) {
             Thread.ofVirtual().name("machine names").start(this::lookUp);
         }
     }
@@ -67,7 +67,7 @@ final class SentinelHostNames {
     private synchronized void lookUp() {
         isQueued.set(false);
         var names = new TreeMap<String, String>();
-        for (var address : asked.get()) {
+        for (var address : lastLookedUp.get()) {
             var name = name(address);
             if (!name.equals(address)) {
                 names.put(address, name);
@@ -97,12 +97,12 @@ final class SentinelHostNames {
     }
 
     /// The addresses to try for a sentinel: the given one, and the same port at its machine's host name.
-    List<HostAndPort> places(HostAndPort sentinel) {
-        var places = new ArrayList<>(List.of(sentinel));
+    List<HostAndPort> candidateAddresses(HostAndPort sentinel) {
+        var candidateAddresses = new ArrayList<>(List.of(sentinel));
         var name = nameOfAddress.get().get(sentinel.host());
         if (name != null) {
-            places.add(new HostAndPort(name, sentinel.port()));
+            candidateAddresses.add(new HostAndPort(name, sentinel.port()));
         }
-        return places;
+        return candidateAddresses;
     }
 }

@@ -139,7 +139,7 @@ public final class SentinelHosting implements AutoCloseable {
                 .filter(node -> !node.getFailing() && isListed(kept, node))
                 .count();
         if (kept.getVersion() > 0 && 2 * remaining <= kept.getSentinelsCount() && Files.exists(directory)) {
-            control.takeNow(kept);
+            control.applyNow(kept);
             resume(kept);
         }
     }
@@ -232,7 +232,7 @@ public final class SentinelHosting implements AutoCloseable {
         return map.getSentinelsList().stream()
                 .filter(entry -> !entry.getId().equals(control.self().getId()))
                 .flatMap(entry -> Stream.concat(
-                        SentinelAddresses.of(entry).flatMap(address -> control.places(address).stream()),
+                        SentinelAddresses.of(entry).flatMap(address -> control.candidateAddresses(address).stream()),
                         map.getNodesList().stream()
                                 .filter(node ->
                                         entry.getInNode() && node.getId().equals(entry.getId()))

@@ -138,26 +138,26 @@ public final class SentinelStreams implements AutoCloseable {
         if (isClosed || (sentinels.isEmpty() && streams.isEmpty())) {
             return;
         }
-        checkIn(hasAnswer() ? CHECK_MS : RETRY_MS);
+        scheduleCheck(hasAnswer() ? CHECK_MS : RETRY_MS);
         // Counted first, so that a stream that answers in between is not missed.
         long opening = streams.stream().filter(Stream::isOpening).count();
         var usable = usable();
-        int wanted = wanted();
-        if (usable.size() < wanted) {
+        int needed = streamsNeeded();
+        if (usable.size() < needed) {
             shortAtNs = clock.nowNs();
-            if (usable.size() + opening < wanted) {
+            if (usable.size() + opening < needed) {
                 nextAddress(sentinels).ifPresent(this::open);
             }
         } else {
             cursor = 0;
             if (clock.nowNs() - shortAtNs > SPARE_NS) {
-                var kept = usable.subList(0, wanted);
+                var kept = usable.subList(0, needed);
                 streams.stream().filter(stream -> !kept.contains(stream)).forEach(Stream::retire);
             }
         }
     }
 
-    private int wanted() {
+    private int streamsNeeded() {
         return owner.isMember() && owner.map().getSentinelsCount() > 1 ? 2 : 1;
     }
 
@@ -233,7 +233,7 @@ public final class SentinelStreams implements AutoCloseable {
         return streams.stream().mapToLong(stream -> stream.mapBytes).sum();
     }
 
-    private void checkIn(long delayMs) {
+    private void scheduleCheck(long delayMs) {
         cancelCheck();
         try {
             nextCheck = executor.schedule(this::check, delayMs, TimeUnit.MILLISECONDS);
@@ -249,7 +249,7 @@ public final class SentinelStreams implements AutoCloseable {
         }
     }
 
-    private void onThread(Runnable task) {
+    private void runOnThread(Runnable task) {
         try {
             executor.execute(task);
         } catch (RejectedExecutionException ending) {
@@ -283,7 +283,7 @@ public final class SentinelStreams implements AutoCloseable {
         stream.send(Announcement.newBuilder().setNode(owner.self()).setMap(own));
     }
 
-    private void broke(Stream stream, Throwable error) {
+    private void onFailure(Stream stream, Throwable error) {
         if (!streams.remove(stream)) {
             return;
         }
@@ -301,7 +301,7 @@ public final class SentinelStreams implements AutoCloseable {
                 sentinels, PeerErrors.reason(error)
             });
         }
-        checkIn(RETRY_MS);
+        scheduleCheck(RETRY_MS);
     }
 
     /// Tells the sentinels how the node announces itself now.
@@ -314,7 +314,7 @@ public final class SentinelStreams implements AutoCloseable {
 
     /// Opens a stream at once if the node has none, or needs a second one since it has joined a cluster.
     void connectIfNeeded() {
-        if (streams.size() < wanted()) {
+        if (streams.size() < streamsNeeded()) {
             check();
         }
     }
@@ -428,7 +428,7 @@ public final class SentinelStreams implements AutoCloseable {
         @Override
         public void beforeStart(ClientCallStreamObserver<Announcement> beginning) {
             call = beginning;
-            beginning.setOnReadyHandler(() -> onThread(this::announceIfDue));
+            beginning.setOnReadyHandler(() -> runOnThread(this::announceIfDue));
         }
 
         /// If a change does not fit, gRPC ends the stream with that exception.
@@ -458,7 +458,7 @@ public final class SentinelStreams implements AutoCloseable {
             handledAtNs = clock.nowNs();
             busyNs += Math.min(UPDATE_NS_MAX, handledAtNs - beganNs);
             if (isNew && pending.getAndSet(map) == null) {
-                onThread(() -> received(this, Objects.requireNonNull(pending.getAndSet(null)), isFirst));
+                runOnThread(() -> received(this, Objects.requireNonNull(pending.getAndSet(null)), isFirst));
             }
         }
 
@@ -474,7 +474,7 @@ public final class SentinelStreams implements AutoCloseable {
         @Override
         public void onError(Throwable error) {
             hasLeader = false;
-            onThread(() -> broke(this, error));
+            runOnThread(() -> onFailure(this, error));
         }
 
         @Override

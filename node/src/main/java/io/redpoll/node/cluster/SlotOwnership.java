@@ -104,7 +104,7 @@ public final class SlotOwnership {
                                     .setSlot(slot)
                                     .setTargetId(target)
                                     .build()));
-            return control.takeMapOf(reply).join();
+            return control.applyMapOf(reply).join();
         } catch (StatusRuntimeException unanswered) {
             return refusal("Cannot ask " + owner.getHost() + ":" + owner.getPort()
                     + " whether it still has keys in hash slot " + slot + ": " + PeerErrors.reason(unanswered));

@@ -43,26 +43,26 @@ final class FunctionCopy {
             return ErrorText.of(e);
         }
         var answer = new CompletableFuture<SlotsReceived>();
-        var up = SlotReceiverGrpc.newStub(target)
+        var requests = SlotReceiverGrpc.newStub(target)
                 .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
                 .receive(new Answer(answer));
-        up.onNext(
+        requests.onNext(
                 SlotData.newBuilder().setMap(map).setBegan(transfer.getBegan()).build());
         for (int at = 0, length; at < command.length; at += length) {
             length = Math.min(MESSAGE_BYTES_MAX, command.length - at);
-            up.onNext(SlotData.newBuilder()
+            requests.onNext(SlotData.newBuilder()
                     .setCommands(UnsafeByteOperations.unsafeWrap(command, at, length))
                     .setUnfinished(at + length < command.length)
                     .build());
         }
-        up.onNext(SlotData.newBuilder().setConfirm(true).build());
+        requests.onNext(SlotData.newBuilder().setConfirm(true).build());
         try {
             return answer.get().getRefusal();
         } catch (ExecutionException failed) {
             return PeerErrors.reason(failed);
         } finally {
             // After a half-close, the target could keep the call and its unsent messages until the deadline.
-            up.onError(Status.CANCELLED.asException());
+            requests.onError(Status.CANCELLED.asException());
         }
     }
 

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Connections are kept for ten seconds after their last use, as in Redis. Safe for any thread; blocks.
 public final class KeyMigrator implements AutoCloseable {
-    private static final long KEPT_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long IDLE_NS_MAX = TimeUnit.SECONDS.toNanos(10);
     private static final long IDLE_CONNECTIONS_MAX = 64;
     private static final long TURN_MS = 5;
     private static final int GROUP_KEYS = 1000;
@@ -181,7 +181,7 @@ public final class KeyMigrator implements AutoCloseable {
     private final ServingState state;
     private final KeysInTransit keysInTransit;
     private final InternalClients internalClients;
-    private final KeysInDoubt doubts;
+    private final KeysInDoubt keysInDoubt;
     private final TlsContext tls;
     private final ScheduledExecutorService timer;
     private final Map<HostAndPort, MigrationTarget> idle = new ConcurrentHashMap<>();
@@ -199,12 +199,12 @@ public final class KeyMigrator implements AutoCloseable {
         this.state = state;
         this.keysInTransit = keysInTransit;
         this.internalClients = internalClients;
-        this.doubts = new KeysInDoubt(state, keysInTransit, peers);
+        this.keysInDoubt = new KeysInDoubt(state, keysInTransit, peers);
         this.tls = tls;
         this.timer = timer;
     }
 
-    Outcome run(MigrateOptions wanted) {
+    Outcome run(MigrateOptions options) {
         InternalClient client;
         try {
             client = internalClients.open();
@@ -212,7 +212,7 @@ public final class KeyMigrator implements AutoCloseable {
             return new Outcome("ERR " + ErrorText.of(e), false, 0);
         }
         try (client) {
-            return run(wanted, client);
+            return run(options, client);
         } catch (Refused e) {
             return failed(client, e.text);
         } catch (InterruptedException e) {
@@ -221,29 +221,29 @@ public final class KeyMigrator implements AutoCloseable {
         }
     }
 
-    private Outcome run(MigrateOptions wanted, InternalClient client) throws Refused, InterruptedException {
-        var progress = new Progress(wanted.keys(), state);
-        var kept = idle.remove(wanted.target());
-        if (kept != null) {
+    private Outcome run(MigrateOptions options, InternalClient client) throws Refused, InterruptedException {
+        var progress = new Progress(options.keys(), state);
+        var idleConnection = idle.remove(options.target());
+        if (idleConnection != null) {
             idleHeap.release(MigrationTarget.HEAP_BYTES);
             try {
-                return run(wanted, client, kept, progress);
+                return run(options, client, idleConnection, progress);
             } catch (SocketTimeoutException e) {
-                return failed(client, words(kept));
+                return failed(client, words(idleConnection));
             } catch (IOException e) {
                 // The other server had closed the connection: tries again with a new one, as Redis does.
             }
         }
         MigrationTarget target;
         try {
-            target = MigrationTarget.connect(wanted.target(), tls, wanted.timeoutMs(), timer);
+            target = MigrationTarget.connect(options.target(), tls, options.timeoutMs(), timer);
         } catch (SocketTimeoutException e) {
             return failed(client, "IOERR error or timeout connecting to the client");
         } catch (IOException e) {
             return failed(client, "IOERR error or timeout writing to target instance");
         }
         try {
-            return run(wanted, client, target, progress);
+            return run(options, client, target, progress);
         } catch (IOException e) {
             return failed(client, words(target));
         }
@@ -259,15 +259,15 @@ public final class KeyMigrator implements AutoCloseable {
 
     /// Moves the keys over this connection. Afterwards the connection is kept for reuse, or closed if there was an
     /// exception. If keys are in doubt, [KeysInDoubt] takes it over.
-    private Outcome run(MigrateOptions wanted, InternalClient client, MigrationTarget target, Progress progress)
+    private Outcome run(MigrateOptions options, InternalClient client, MigrationTarget target, Progress progress)
             throws IOException, Refused, InterruptedException {
         String refused;
         boolean isUsable = false;
         try {
-            target.timeoutMs(wanted.timeoutMs());
-            refused = greet(wanted, target);
+            target.timeoutMs(options.timeoutMs());
+            refused = sendHandshake(options, target);
             while (refused == null && progress.inDoubt.isEmpty() && progress.done < progress.items.size()) {
-                moveGroup(wanted, client, target, progress);
+                moveGroup(options, client, target, progress);
             }
             if (refused == null && progress.error == null && progress.done < progress.items.size()) {
                 refused = MASTER_MAY_HAVE_CHANGED; // a key in doubt has ended the migration
@@ -275,10 +275,10 @@ public final class KeyMigrator implements AutoCloseable {
             isUsable = true;
         } finally {
             if (!progress.inDoubt.isEmpty()) {
-                doubts.resolve(List.copyOf(progress.inDoubt), target);
+                keysInDoubt.resolve(List.copyOf(progress.inDoubt), target);
                 progress.inDoubt.clear();
             } else if (isUsable) {
-                keep(wanted.target(), target);
+                keepIdle(options.target(), target);
             } else {
                 target.close();
             }
@@ -286,7 +286,7 @@ public final class KeyMigrator implements AutoCloseable {
         return new Outcome(refused == null ? progress.error : refused, progress.moved, client.writtenPosition());
     }
 
-    private void keep(HostAndPort address, MigrationTarget target) {
+    private void keepIdle(HostAndPort address, MigrationTarget target) {
         if (!idleHeap.tryCharge(MigrationTarget.HEAP_BYTES)) {
             target.close();
             return;
@@ -299,74 +299,74 @@ public final class KeyMigrator implements AutoCloseable {
         });
     }
 
-    private void moveGroup(MigrateOptions wanted, InternalClient client, MigrationTarget target, Progress progress)
+    private void moveGroup(MigrateOptions options, InternalClient client, MigrationTarget target, Progress progress)
             throws IOException, Refused, InterruptedException {
-        awaitTurn(wanted, progress.items.get(progress.done));
+        awaitTurn(options, progress.items.get(progress.done));
         int end = progress.done + 1;
         try {
-            long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wanted.timeoutMs());
-            ask(client, wanted.database(), UNWATCH);
-            long bytes = look(client, wanted, progress.items.get(progress.done), 0);
+            long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
+            ask(client, options.database(), UNWATCH);
+            long bytes = watchAndRead(client, options, progress.items.get(progress.done), 0);
             while (bytes < GROUP_BYTES
                     && isWithinLimit(PAYLOAD_BYTES.get())
                     && bytes <= MemoryCeiling.PROCESS.availableBytes()
                     && end < progress.items.size()
                     && end < progress.done + GROUP_KEYS
-                    && begin(wanted, progress.items.get(end))) {
-                bytes = look(client, wanted, progress.items.get(end++), bytes);
+                    && begin(options, progress.items.get(end))) {
+                bytes = watchAndRead(client, options, progress.items.get(end++), bytes);
             }
             var group = progress.items.subList(progress.done, end);
             long beganNs = System.nanoTime();
-            var changed = trySend(wanted, client, target, group, progress);
+            var changed = trySend(options, client, target, group, progress);
             long firstAttemptMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
-            target.timeoutMs(Math.min(wanted.timeoutMs(), FROZEN_TIMEOUT_MS + 2 * firstAttemptMs));
+            target.timeoutMs(Math.min(options.timeoutMs(), FROZEN_TIMEOUT_MS + 2 * firstAttemptMs));
             for (int attempt = 2; !changed.isEmpty(); attempt++) {
                 group.forEach(Item::release);
                 if (attempt > ATTEMPTS_MAX || System.nanoTime() - deadline > 0) {
-                    undo(wanted, target, changed, progress);
+                    undo(options, target, changed, progress);
                     throw new SocketTimeoutException("the keys change faster than they can be sent");
                 }
                 // Frozen keys still expire, and one of them would fail each transaction that has all of them.
                 var parts = Lists.partition(changed, attempt == 2 ? changed.size() : 1);
                 changed = new ArrayList<>();
                 for (var part : parts) {
-                    lookAgain(client, wanted, part);
-                    changed.addAll(trySend(wanted, client, target, part, progress));
-                    part.forEach(item -> endAttempt(wanted, item));
+                    blockWritesAndReread(client, options, part);
+                    changed.addAll(trySend(options, client, target, part, progress));
+                    part.forEach(item -> endAttempt(options, item));
                 }
             }
         } catch (Refused e) {
             progress.items.subList(progress.done, end).forEach(Item::release); // the target may stall
-            undo(wanted, target, progress.items.subList(progress.done, end), progress);
+            undo(options, target, progress.items.subList(progress.done, end), progress);
             throw e;
         } finally {
             for (var item : progress.items.subList(progress.done, end)) {
-                endAttempt(wanted, item);
-                if (item.isInTransit && !wanted.copy() && doubts.add(item.key)) {
+                endAttempt(options, item);
+                if (item.isInTransit && !options.copy() && keysInDoubt.add(item.key)) {
                     progress.inDoubt.add(item.key);
                     item.accepted = false;
                     item.isUnconfirmed = false;
                     item.isInTransit = false;
                 } else {
-                    endTransit(wanted, item);
+                    endTransit(options, item);
                 }
             }
         }
         progress.done = end;
-        target.timeoutMs(wanted.timeoutMs());
+        target.timeoutMs(options.timeoutMs());
     }
 
     /// Sends watched keys, and deletes them here if none of them has changed.
     ///
     /// @return the keys that must be sent again
     private List<Item> trySend(
-            MigrateOptions wanted, InternalClient client, MigrationTarget target, List<Item> items, Progress progress)
+            MigrateOptions options, InternalClient client, MigrationTarget target, List<Item> items, Progress progress)
             throws IOException, Refused, InterruptedException {
         progress.moved |= items.stream().anyMatch(item -> item.payload != null);
-        var refused = send(wanted, target, items, progress);
+        var refused = send(options, target, items, progress);
         progress.error = progress.error == null ? refused : progress.error;
         var sent = items.stream().filter(item -> item.accepted).toList();
-        if (wanted.copy() || sent.isEmpty() || delete(client, wanted, sent)) {
+        if (options.copy() || sent.isEmpty() || delete(client, options, sent)) {
             sent.forEach(item -> item.accepted = false); // these copies must stay, whatever fails later
             return List.of();
         }
@@ -377,21 +377,21 @@ public final class KeyMigrator implements AutoCloseable {
     }
 
     /// Holds back the writes to some keys, and then watches and reads only these keys.
-    private void lookAgain(InternalClient client, MigrateOptions wanted, List<Item> items)
+    private void blockWritesAndReread(InternalClient client, MigrateOptions options, List<Item> items)
             throws Refused, InterruptedException {
-        ask(client, wanted.database(), UNWATCH);
+        ask(client, options.database(), UNWATCH);
         long bytes = 0;
         for (var item : items) {
-            keysInTransit.freeze(wanted.database(), item.key);
-            bytes = look(client, wanted, item, bytes);
+            keysInTransit.freeze(options.database(), item.key);
+            bytes = watchAndRead(client, options, item, bytes);
         }
     }
 
     /// Waits while another MIGRATE is sending the first key of this group. This cannot deadlock, because no other key
     /// is held while waiting: a group ends before any further key that another MIGRATE is sending.
-    private void awaitTurn(MigrateOptions wanted, Item first) throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wanted.timeoutMs());
-        while (!begin(wanted, first)) {
+    private void awaitTurn(MigrateOptions options, Item first) throws IOException, InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
+        while (!begin(options, first)) {
             if (System.nanoTime() - deadline > 0) {
                 throw new SocketTimeoutException("another client is moving the key");
             }
@@ -399,47 +399,47 @@ public final class KeyMigrator implements AutoCloseable {
         }
     }
 
-    private boolean begin(MigrateOptions wanted, Item item) {
-        item.isInTransit = keysInTransit.add(wanted.database(), item.key);
+    private boolean begin(MigrateOptions options, Item item) {
+        item.isInTransit = keysInTransit.add(options.database(), item.key);
         return item.isInTransit;
     }
 
     /// Frees the value, and lets writes to the key continue. The key stays in transit only if the other server may have
     /// a copy that is not final.
-    private void endAttempt(MigrateOptions wanted, Item item) {
+    private void endAttempt(MigrateOptions options, Item item) {
         item.release();
         if (item.isInTransit) {
-            keysInTransit.thaw(wanted.database(), item.key);
+            keysInTransit.thaw(options.database(), item.key);
         }
         if (!item.accepted && !item.isUnconfirmed) {
-            endTransit(wanted, item);
+            endTransit(options, item);
         }
     }
 
-    private void endTransit(MigrateOptions wanted, Item item) {
+    private void endTransit(MigrateOptions options, Item item) {
         if (item.isInTransit) {
             item.isInTransit = false;
-            keysInTransit.remove(wanted.database(), item.key);
+            keysInTransit.remove(options.database(), item.key);
         }
     }
 
-    private static @Nullable String greet(MigrateOptions wanted, MigrationTarget target) throws IOException {
+    private static @Nullable String sendHandshake(MigrateOptions options, MigrationTarget target) throws IOException {
         int replies = 0;
-        if (!wanted.credentials().isEmpty()) {
+        if (!options.credentials().isEmpty()) {
             var words = new ArrayList<>(List.of(AUTH));
-            words.addAll(wanted.credentials());
+            words.addAll(options.credentials());
             target.send(words);
             replies++;
         }
-        if (target.database() != wanted.targetDatabase()) {
-            target.send(List.of(SELECT, bytes(Integer.toString(wanted.targetDatabase()))));
+        if (target.database() != options.targetDatabase()) {
+            target.send(List.of(SELECT, bytes(Integer.toString(options.targetDatabase()))));
             replies++;
         }
         String error = null;
         for (int i = 0; i < replies; i++) {
             error = first(error, target.read());
         }
-        target.database(error == null ? wanted.targetDatabase() : MigrationTarget.NONE);
+        target.database(error == null ? options.targetDatabase() : MigrationTarget.NONE);
         return error;
     }
 
@@ -447,12 +447,12 @@ public final class KeyMigrator implements AutoCloseable {
     ///
     /// @param groupBytes the memory of the values that this migration holds already
     /// @return that memory with the copy of this value
-    private static long look(InternalClient client, MigrateOptions wanted, Item item, long groupBytes)
+    private static long watchAndRead(InternalClient client, MigrateOptions options, Item item, long groupBytes)
             throws Refused, InterruptedException {
         item.release();
-        ask(client, wanted.database(), WATCH, item.key);
-        item.ttlMs = number(ask(client, wanted.database(), PTTL, item.key));
-        var value = ask(client, wanted.database(), DUMP, item.key);
+        ask(client, options.database(), WATCH, item.key);
+        item.ttlMs = number(ask(client, options.database(), PTTL, item.key));
+        var value = ask(client, options.database(), DUMP, item.key);
         item.payload = isNil(value) ? null : value.take();
         if (item.payload == null) {
             return groupBytes;
@@ -472,12 +472,12 @@ public final class KeyMigrator implements AutoCloseable {
 
     /// Sends the keys that exist. Copies that were sent before are deleted if the key does not exist any more.
     /// They are treated as in [#undo] if the other server refuses the new value.
-    private @Nullable String send(MigrateOptions wanted, MigrationTarget target, List<Item> items, Progress progress)
+    private @Nullable String send(MigrateOptions options, MigrationTarget target, List<Item> items, Progress progress)
             throws IOException {
         for (var item : items) {
             if (item.payload != null) {
                 item.isUnconfirmed = true;
-                restore(wanted, item, item.payload, target);
+                restore(options, item, item.payload, target);
             }
         }
         String error = null;
@@ -488,7 +488,7 @@ public final class KeyMigrator implements AutoCloseable {
             error = error == null ? refused : error;
             if (item.payload != null && refused == null) {
                 item.accepted = true;
-            } else if (item.payload != null && wanted.replace()) {
+            } else if (item.payload != null && options.replace()) {
                 item.leaveCopy();
             } else if (item.accepted) {
                 old.add(item);
@@ -500,9 +500,9 @@ public final class KeyMigrator implements AutoCloseable {
 
     /// Deletes the copies of keys that stay here. With REPLACE, a copy may be the only one: the other server may
     /// be this node, or may send the same key here. So it is left, as in Redis.
-    private void undo(MigrateOptions wanted, MigrationTarget target, List<Item> items, Progress progress)
+    private void undo(MigrateOptions options, MigrationTarget target, List<Item> items, Progress progress)
             throws IOException {
-        if (wanted.replace()) {
+        if (options.replace()) {
             items.forEach(Item::leaveCopy);
         } else {
             deleteCopies(target, items, progress);
@@ -545,23 +545,24 @@ public final class KeyMigrator implements AutoCloseable {
                 || state.is(ServingState.REPLICA | ServingState.CUT_OFF | ServingState.NO_QUORUM);
     }
 
-    private void restore(MigrateOptions wanted, Item item, ByteBuf payload, MigrationTarget target) throws IOException {
+    private void restore(MigrateOptions options, Item item, ByteBuf payload, MigrationTarget target)
+            throws IOException {
         boolean isCluster = state.is(ServingState.CLUSTER);
         var before = List.of(
                 isCluster ? RESTORE_ASKING : RESTORE,
                 item.key,
                 bytes(Long.toString(item.ttlMs < 0 ? 0 : Math.max(1, item.ttlMs))));
-        target.send(before, payload, wanted.replace() || item.accepted ? List.of(REPLACE) : List.of());
+        target.send(before, payload, options.replace() || item.accepted ? List.of(REPLACE) : List.of());
     }
 
     /// Deletes the keys that were sent; returns false if one of them has changed meanwhile.
-    private static boolean delete(InternalClient client, MigrateOptions wanted, List<Item> items)
+    private static boolean delete(InternalClient client, MigrateOptions options, List<Item> items)
             throws Refused, InterruptedException {
-        ask(client, wanted.database(), MULTI);
+        ask(client, options.database(), MULTI);
         for (var item : items) {
-            ask(client, wanted.database(), DEL, item.key);
+            ask(client, options.database(), DEL, item.key);
         }
-        var reply = ask(client, wanted.database(), EXEC);
+        var reply = ask(client, options.database(), EXEC);
         return !isNil(reply);
     }
 
@@ -600,7 +601,7 @@ public final class KeyMigrator implements AutoCloseable {
     public void closeIdle() {
         long now = System.nanoTime();
         idle.forEach((address, target) -> {
-            if (now - target.usedAtNs() > KEPT_NS) {
+            if (now - target.usedAtNs() > IDLE_NS_MAX) {
                 closeIfIdle(address, target);
             }
         });
@@ -619,7 +620,7 @@ public final class KeyMigrator implements AutoCloseable {
 
     @Override
     public void close() {
-        doubts.close();
+        keysInDoubt.close();
         idle.forEach(this::closeIfIdle);
     }
 }

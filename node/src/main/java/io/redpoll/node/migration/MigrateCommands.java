@@ -67,11 +67,11 @@ public final class MigrateCommands implements Family {
     /// Other clients need not wait: a key that they change before it is deleted is sent again.
     void migrate(Call call) {
         long bytes = MIGRATION_BYTES + call.requireShort(1);
-        var wanted = read(call);
+        var options = read(call);
         if (!call.mayWait()) {
             throw CommandException.error("MIGRATE is not allowed in transactions and scripts");
         }
-        if (!isAnyThere(call)) {
+        if (!anyKeyExists(call)) {
             call.reply().simple("NOKEY");
             return;
         }
@@ -79,15 +79,15 @@ public final class MigrateCommands implements Family {
             throw CommandException.error("too many keys are being migrated, try again later");
         }
         var session = call.session();
-        long beganIn = masterPeriod.getAsLong();
+        long masterPeriodAtStart = masterPeriod.getAsLong();
         session.await(() -> {});
         MigrationThreads.POOL.execute(() -> {
-            var outcome = run(wanted);
+            var outcome = run(options);
             session.connection().execute(() -> {
                 heap.release(bytes);
                 session.dependencies()
                         .writtenPosition(Math.max(session.dependencies().writtenPosition(), outcome.writtenPosition()));
-                session.dependencies().sawData(beganIn);
+                session.dependencies().sawData(masterPeriodAtStart);
                 session.replyAndWake(reply -> {
                     if (outcome.error() == null) {
                         reply.simple(outcome.moved() ? "OK" : "NOKEY");
@@ -99,9 +99,9 @@ public final class MigrateCommands implements Family {
         });
     }
 
-    private KeyMigrator.Outcome run(KeyMigrator.MigrateOptions wanted) {
+    private KeyMigrator.Outcome run(KeyMigrator.MigrateOptions options) {
         try {
-            return migrations.run(wanted);
+            return migrations.run(options);
         } catch (RuntimeException | AssertionError bug) {
             LOG.log(Level.SEVERE, "MIGRATE failed", bug);
             return new KeyMigrator.Outcome(CommandException.INTERNAL.getMessage(), false, 0);
@@ -135,7 +135,7 @@ public final class MigrateCommands implements Family {
         return 0;
     }
 
-    private static boolean isAnyThere(Call call) {
+    private static boolean anyKeyExists(Call call) {
         var positions = new KeyPositions();
         keysOfMigrate(call, positions);
         for (int i = 0; i < positions.count(); i++) {

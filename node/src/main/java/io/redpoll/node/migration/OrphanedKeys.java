@@ -18,8 +18,8 @@ final class OrphanedKeys {
     /// @param target the id of the target master
     /// @param keys the number of keys that it has in each slot; empty if it cannot say
     /// @return why the slots cannot be migrated atomically; empty if they can
-    static String refusal(BitSet wanted, SlotMap slots, String target, List<Long> keys) {
-        var found = (BitSet) wanted.clone();
+    static String refusal(BitSet requested, SlotMap slots, String target, List<Long> keys) {
+        var found = (BitSet) requested.clone();
         found.andNot(oldCopies(slots, target));
         for (int slot = found.nextSetBit(0); slot >= 0; slot = found.nextSetBit(slot + 1)) {
             found.set(slot, slot < keys.size() && keys.get(slot) > 0);

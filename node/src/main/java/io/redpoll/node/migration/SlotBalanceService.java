@@ -42,9 +42,9 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
 
     @Override
     public void loads(SlotLoadsRequest request, StreamObserver<SlotLoadsReply> replies) {
-        var wanted = wantedMode();
-        var reply = SlotLoadsReply.newBuilder().setMode(wanted).setMigrating(migrations.isBusy());
-        if (request.getAlways() || wanted != RebalanceMode.OFF) {
+        var requestedMode = wantedMode();
+        var reply = SlotLoadsReply.newBuilder().setMode(requestedMode).setMigrating(migrations.isBusy());
+        if (request.getAlways() || requestedMode != RebalanceMode.OFF) {
             addLoads(reply);
         }
         replies.onNext(reply.build());

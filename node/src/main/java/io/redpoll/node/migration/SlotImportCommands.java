@@ -85,20 +85,20 @@ public final class SlotImportCommands implements Family {
         if (!state.slots().isMaster()) {
             throw CommandException.error("slot migration not allowed on replica.");
         }
-        var wanted = new BitSet();
+        var requested = new BitSet();
         for (int at = 3; at < call.count(); at += 2) {
             int first = Call.slot(call.at(at));
             int last = Call.slot(call.at(at + 1));
             if (first > last) {
                 throw CommandException.error("start slot number " + first + " is greater than end slot number " + last);
             }
-            int twice = wanted.nextSetBit(first);
+            int twice = requested.nextSetBit(first);
             if (twice >= 0 && twice <= last) {
                 throw CommandException.error("Slot " + twice + " specified multiple times");
             }
-            wanted.set(first, last + 1);
+            requested.set(first, last + 1);
         }
-        call.reply().bulk(imports.begin(wanted));
+        call.reply().bulk(imports.begin(requested));
     }
 
     private void status(Call call, boolean hasId, String id) {

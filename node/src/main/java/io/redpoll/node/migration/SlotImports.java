@@ -37,14 +37,14 @@ public final class SlotImports implements AutoCloseable {
     private static final long RETRY_MS = 1_000;
 
     /// How many migrations are kept in the history: Redis's default for `cluster-slot-migration-max-archived-tasks`.
-    private static final int KEPT = 32;
+    private static final int HISTORY_MAX = 32;
 
     private final ServingState state;
     private final PeerChannels peers;
     private final Clock clock;
 
     /// Each import has a thread and a connection, which last for a moment after it was cancelled.
-    private final Semaphore threads = new Semaphore(KEPT);
+    private final Semaphore threads = new Semaphore(HISTORY_MAX);
 
     /// The latest first.
     @GuardedBy("this")
@@ -77,7 +77,7 @@ public final class SlotImports implements AutoCloseable {
         var begun = new SlotMigration(
                 SlotMigrations.newName(), wanted, source, slots.self(), RateLimit.NONE, clock.nowMs());
         imports.addFirst(begun);
-        SlotMigration.trim(imports, KEPT);
+        SlotMigration.trim(imports, HISTORY_MAX);
         var shard = Objects.requireNonNull(slots.shardOfNode(source)).getId();
         Thread.ofVirtual().name("slot import").start(new Import(begun, shard));
         return begun.name;

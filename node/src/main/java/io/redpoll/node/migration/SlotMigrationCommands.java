@@ -61,7 +61,7 @@ public final class SlotMigrationCommands implements Family {
         boolean hasRate = call.at(call.count() - 2).is("MAXRATE");
         long rateMax = hasRate ? rate(call, call.count() - 1) : RateLimit.NONE;
         int end = call.count() - (hasRate ? 2 : 0);
-        var wanted = new ArrayList<SlotMigration>();
+        var planned = new ArrayList<SlotMigration>();
         var taken = new ArrayList<SlotRange>();
         for (int at = 2; at < end; ) {
             if (!isRangesWord(call, at)) {
@@ -76,11 +76,11 @@ public final class SlotMigrationCommands implements Family {
             if (at + 1 >= end || ranges.isEmpty()) {
                 throw CommandException.SYNTAX;
             }
-            wanted.add(migrations.plan(ranges, call.at(at + 1).toString(), rateMax));
-            SlotMigrations.requireFew(wanted.size());
+            planned.add(migrations.plan(ranges, call.at(at + 1).toString(), rateMax));
+            SlotMigrations.requireBelowLimit(planned.size());
             at += 2;
         }
-        migrations.begin(wanted);
+        migrations.begin(planned);
         call.reply().ok();
     }
 

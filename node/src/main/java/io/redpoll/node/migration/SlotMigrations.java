@@ -89,7 +89,7 @@ public final class SlotMigrations implements AutoCloseable {
     private static final long RETRY_MS = 500;
 
     /// The most migrations, finished or not.
-    private static final int KEPT =
+    private static final int HISTORY_MAX =
             Math.clamp(HeapBudget.MIGRATIONS.bytesMax() * 2 / 3 / SlotMigration.HEAP_BYTES, 100, 1_000);
 
     private static final int NAME_BYTES = 20;
@@ -147,26 +147,26 @@ public final class SlotMigrations implements AutoCloseable {
     ///
     /// @param rateMax bytes per second, or [RateLimit#NONE]
     /// @throws CommandException if this node does not serve the slots, or if the target is not another master
-    SlotMigration plan(BitSet wanted, String target, long rateMax) {
-        return plan(newName(), wanted, target, rateMax);
+    SlotMigration plan(BitSet requested, String target, long rateMax) {
+        return plan(newName(), requested, target, rateMax);
     }
 
     /// Like [#plan(BitSet, String, long)], for a migration whose name another node has chosen.
-    SlotMigration plan(String name, BitSet wanted, String target, long rateMax) {
+    SlotMigration plan(String name, BitSet requested, String target, long rateMax) {
         if (name.length() > 2 * NAME_BYTES) {
             throw CommandException.error("The name of the migration is too long");
         }
         var slots = state.slots();
-        requireOwned(slots, wanted);
+        requireOwned(slots, requested);
         requireTarget(slots, target);
-        return new SlotMigration(name, wanted, slots.self(), target, rateMax, clock.nowMs());
+        return new SlotMigration(name, requested, slots.self(), target, rateMax, clock.nowMs());
     }
 
-    private static void requireOwned(SlotMap slots, BitSet wanted) {
-        if (wanted.stream().anyMatch(slot -> !slots.isOwnShard(slot))) {
+    private static void requireOwned(SlotMap slots, BitSet requested) {
+        if (requested.stream().anyMatch(slot -> !slots.isOwnShard(slot))) {
             throw CommandException.error("Slots are not served by this node");
         }
-        if (wanted.stream().anyMatch(slot -> slots.stateOf(slot).isMovingKeyByKey())) {
+        if (requested.stream().anyMatch(slot -> slots.stateOf(slot).isMovingKeyByKey())) {
             throw CommandException.error("Slots are already moving key by key. To finish, use cluster-cli rebalance");
         }
     }
@@ -193,32 +193,32 @@ public final class SlotMigrations implements AutoCloseable {
     /// Starts migrations, or queues them after those in progress.
     ///
     /// @throws CommandException if an unfinished migration includes some of the same slots; then none is started
-    synchronized void begin(List<SlotMigration> wanted) {
-        requireFew(wanted.size()
+    synchronized void begin(List<SlotMigration> requested) {
+        requireBelowLimit(requested.size()
                 + migrations.stream().filter(each -> !each.state().isOver()).count());
-        for (var migration : wanted) {
+        for (var migration : requested) {
             requireNotMigrating(migration);
         }
-        for (var migration : wanted) {
+        for (var migration : requested) {
             migrations.removeIf(former ->
                     former.name.equals(migration.name) && former.state().isOver());
             migrations.addFirst(migration);
         }
-        SlotMigration.trim(migrations, KEPT);
+        SlotMigration.trim(migrations, HISTORY_MAX);
         startMover();
     }
 
     /// @throws CommandException if so many migrations may not be unfinished at once
-    static void requireFew(long count) {
-        if (count > KEPT) {
-            throw CommandException.error("At most " + KEPT + " slot migrations can be in progress");
+    static void requireBelowLimit(long count) {
+        if (count > HISTORY_MAX) {
+            throw CommandException.error("At most " + HISTORY_MAX + " slot migrations can be in progress");
         }
     }
 
     @GuardedBy("this")
-    private void requireNotMigrating(SlotMigration wanted) {
+    private void requireNotMigrating(SlotMigration requested) {
         for (var other : migrations) {
-            var common = wanted.left();
+            var common = requested.left();
             common.and(other.left());
             if (!other.state().isOver() && !common.isEmpty()) {
                 throw CommandException.error("I am already migrating slot " + common.nextSetBit(0));
@@ -281,7 +281,7 @@ public final class SlotMigrations implements AutoCloseable {
 
     /// The oldest migration that is not over; null if the thread must end.
     private @Nullable SlotMigration next() {
-        giveUpLeftOver();
+        cancelAbandonedTransfer();
         return oldest();
     }
 
@@ -315,7 +315,7 @@ public final class SlotMigrations implements AutoCloseable {
         try {
             while (true) {
                 var slots = state.slots();
-                var left = left(migration, slots);
+                var left = remainingSlots(migration, slots);
                 if (left.isEmpty()) {
                     break;
                 }
@@ -329,7 +329,7 @@ public final class SlotMigrations implements AutoCloseable {
                             clock.nowMs());
                     return;
                 }
-                var reason = moveSome(left, slots, migration, limit, channel);
+                var reason = moveBatch(left, slots, migration, limit, channel);
                 migration.endCommit(clock.nowMs());
                 if (reason == null) {
                     failures = 0;
@@ -368,7 +368,7 @@ public final class SlotMigrations implements AutoCloseable {
     /// Moves the first of the slots that are left.
     ///
     /// @return the reason why they have not moved; null if they have
-    private @Nullable String moveSome(
+    private @Nullable String moveBatch(
             BitSet left, SlotMap slots, SlotMigration migration, RateLimit limit, ManagedChannel channel)
             throws InterruptedException {
         SlotLoadsReply target;
@@ -377,19 +377,19 @@ public final class SlotMigrations implements AutoCloseable {
         } catch (StatusRuntimeException unanswered) {
             return "the target does not answer: " + PeerErrors.reason(unanswered);
         }
-        var some = some(
+        var batch = nextBatch(
                 left, slots, target.hasRoomBytes() ? Math.max(STEP_BYTES_MIN, target.getRoomBytes()) : Long.MAX_VALUE);
-        var refusal = OrphanedKeys.refusal(some, state.slots(), migration.target, target.getKeysList());
+        var refusal = OrphanedKeys.refusal(batch, state.slots(), migration.target, target.getKeysList());
         if (!refusal.isEmpty()) {
             fail(migration, refusal);
             return refusal;
         }
-        long keys = some.stream()
+        long keys = batch.stream()
                 .mapToLong(slot -> keyspace.size(SlotReceiver.DATABASE, slot))
                 .sum();
-        var reason = transfer(some, migration, limit, channel);
+        var reason = transfer(batch, migration, limit, channel);
         if (reason == null) {
-            migration.moved(some, keys, clock.nowMs());
+            migration.moved(batch, keys, clock.nowMs());
         }
         return reason;
     }
@@ -408,8 +408,8 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     /// The next slots to move: at least one, even if it is larger than `bytesMax`.
-    private BitSet some(BitSet left, SlotMap slots, long bytesMax) {
-        var some = new BitSet();
+    private BitSet nextBatch(BitSet left, SlotMap slots, long bytesMax) {
+        var batch = new BitSet();
         long count = 0;
         long bytes = 0;
         try (var sizes = new SlotSizes(keyspace)) {
@@ -419,17 +419,17 @@ public final class SlotMigrations implements AutoCloseable {
                 }
                 count += keyspace.size(SlotReceiver.DATABASE, slot);
                 bytes += bytesMax == Long.MAX_VALUE ? 0 : sizes.bytes(slot);
-                if ((count > KEYS_AT_ONCE || bytes > bytesMax) && !some.isEmpty()) {
+                if ((count > KEYS_AT_ONCE || bytes > bytesMax) && !batch.isEmpty()) {
                     break;
                 }
-                some.set(slot);
+                batch.set(slot);
             }
         }
-        return some;
+        return batch;
     }
 
     /// The slots that the target does not have yet. Another command may have moved some of them.
-    private BitSet left(SlotMigration migration, SlotMap slots) {
+    private BitSet remainingSlots(SlotMigration migration, SlotMap slots) {
         var target = slots.shardOfNode(migration.target);
         var arrived = migration.left();
         arrived.and(SlotRanges.of(target == null ? List.of() : target.getSlotsList()));
@@ -442,12 +442,12 @@ public final class SlotMigrations implements AutoCloseable {
     /// Moves some slots.
     ///
     /// @return the reason why they have not moved; null if they have
-    private @Nullable String transfer(BitSet some, SlotMigration migration, RateLimit limit, ManagedChannel channel)
+    private @Nullable String transfer(BitSet batch, SlotMigration migration, RateLimit limit, ManagedChannel channel)
             throws InterruptedException {
         var begun = propose(TransferSlots.newBuilder()
                 .setStep(Step.BEGIN)
                 .setTargetId(migration.target)
-                .addAllSlots(SlotRanges.ranges(some)));
+                .addAllSlots(SlotRanges.ranges(batch)));
         if (!begun.getAccepted()) {
             return begun.getReason();
         }
@@ -475,15 +475,15 @@ public final class SlotMigrations implements AutoCloseable {
                 transfer,
                 limit,
                 () -> migration.state().isOver() || hasFailedOver(migration) || freeze.isOverdue())) {
-            for (int slot = some.nextSetBit(0); slot >= 0; slot = some.nextSetBit(slot + 1)) {
+            for (int slot = batch.nextSetBit(0); slot >= 0; slot = batch.nextSetBit(slot + 1)) {
                 sender.send(slot);
             }
             catchUp(sender, migration);
-            for (long waitMs = SLOW_COMMAND_WAIT_MS; !tryFreeze(transfer, some, waitMs); waitMs *= 2) {
+            for (long waitMs = SLOW_COMMAND_WAIT_MS; !tryFreeze(transfer, batch, waitMs); waitMs *= 2) {
                 if (freeze.isOverdue()) {
                     return "a slow command did not end within cluster-slot-migration-write-pause-timeout";
                 }
-                awaitSlowCommands(some, migration);
+                awaitSlowCommands(batch, migration);
                 catchUp(sender, migration);
             }
             sender.sendChanges();
@@ -539,19 +539,19 @@ public final class SlotMigrations implements AutoCloseable {
     private boolean tryFreeze(SlotTransfer transfer, BitSet slots, long waitMs) {
         freeze.begin(transfer.getSlotsList());
         long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs);
-        return passLocks(slots, () -> System.nanoTime() - endNs > 0 || freeze.isOverdue());
+        return awaitRunningCommands(slots, () -> System.nanoTime() - endNs > 0 || freeze.isOverdue());
     }
 
     /// Serves the frozen slots again, and waits for the commands in progress.
     private void awaitSlowCommands(BitSet slots, SlotMigration migration) throws IOException {
         longestHoldNs = Math.max(longestHoldNs, freeze.end());
         migration.enter(SlotMigration.State.MOVING, "waiting for a slow command", clock.nowMs());
-        if (!passLocks(slots, () -> migration.state().isOver() || hasFailedOver(migration))) {
+        if (!awaitRunningCommands(slots, () -> migration.state().isOver() || hasFailedOver(migration))) {
             throw new IOException("cancelled");
         }
     }
 
-    private boolean passLocks(BitSet slots, BooleanSupplier isCancelled) {
+    private boolean awaitRunningCommands(BitSet slots, BooleanSupplier isCancelled) {
         return slots.stream().allMatch(slot -> keyspace.locks().pass(slot, isCancelled));
     }
 
@@ -575,7 +575,7 @@ public final class SlotMigrations implements AutoCloseable {
             return null;
         }
         var reason = reply.getReason();
-        while (!isClosed() && state.slots().isMaster() && !giveUp(transfer)) {
+        while (!isClosed() && state.slots().isMaster() && !cancelTransfer(transfer)) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
         }
         int first = transfer.getSlots(0).getFirst();
@@ -585,15 +585,15 @@ public final class SlotMigrations implements AutoCloseable {
     /// Asks the sentinels to cancel the transfer.
     ///
     /// @return whether the transfer is final: either cancelled or committed
-    private boolean giveUp(SlotTransfer transfer) {
+    private boolean cancelTransfer(SlotTransfer transfer) {
         return propose(TransferSlots.newBuilder().setStep(Step.GIVE_UP).setBegan(transfer.getBegan()))
                 .getAccepted();
     }
 
-    private void giveUpLeftOver() {
+    private void cancelAbandonedTransfer() {
         var left = transferFrom(state.slots());
         if (left != null) {
-            giveUp(left);
+            cancelTransfer(left);
         }
     }
 

@@ -56,12 +56,12 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
     /// How often to check that. The check runs only for a confirmation, and does not justify a listener on each
     /// acknowledgement of a replica.
-    private static final long LOOK_NS = TimeUnit.MICROSECONDS.toNanos(200);
+    private static final long POLL_NS = TimeUnit.MICROSECONDS.toNanos(200);
 
     /// How long to wait for memory, like the writes of clients.
     private static final long ROOM_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
-    private static final String OVER = "the transfer is over";
+    private static final String TRANSFER_ENDED = "the transfer is over";
     private static final String NO_MEMORY = "the target has not enough memory to receive the keys";
     private static final String NOT_SAFE =
             "the shard that gets the slot has no connected replica, or its replicas or its disk are too"
@@ -171,9 +171,9 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// @return null on success, otherwise the reason for the failure
     public @Nullable String deleteCopies(int slot) {
         long masterPeriod = state.masterPeriod();
-        var wanted = new BitSet();
-        wanted.set(slot);
-        awaitEarlierTransfers(wanted, state.slots().version());
+        var requested = new BitSet();
+        requested.set(slot);
+        awaitEarlierTransfers(requested, state.slots().version());
         try {
             if (keyspace.size(DATABASE, slot) > 0) {
                 copies.delete(slot);
@@ -268,7 +268,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                 flushes = flushCount.getAsLong();
             }
             if (client != null) {
-                refuseIf(loss(state.slots()));
+                refuseIf(lossReason(state.slots()));
             }
             if (client != null
                     && !data.getCommands().isEmpty()
@@ -302,9 +302,9 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         }
 
         /// The reason why received keys may have been lost, so that the copy must start again; empty if none were lost.
-        private String loss(SlotMap slots) {
+        private String lossReason(SlotMap slots) {
             if (transfer(slots, began) == null) {
-                return OVER; // the source was suspended, or a shard has another master
+                return TRANSFER_ENDED; // the source was suspended, or a shard has another master
             }
             if (state.masterPeriod() != masterPeriod) {
                 return "this node is not the master of the target shard any more";
@@ -318,7 +318,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                 return;
             }
             var slots = state.slots();
-            var loss = loss(slots);
+            var loss = lossReason(slots);
             if (!loss.isEmpty()) {
                 refuseIf(loss);
                 return;
@@ -339,16 +339,16 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             arriving = slots;
             awaitEarlierTransfers(slots, began);
             // From now on, a later transfer waits for this one. But such a transfer may have begun already.
-            var refusal = transfer(state.slots(), began) == null ? OVER : "";
+            var refusal = transfer(state.slots(), began) == null ? TRANSFER_ENDED : "";
             for (int slot = slots.nextSetBit(0); slot >= 0 && refusal.isEmpty(); slot = slots.nextSetBit(slot + 1)) {
-                refusal = empty(writer, slot);
+                refusal = deleteOldKeys(writer, slot);
             }
             // Check durability now as well as at the end, so that a long copy is not made in vain.
             return refusal.isEmpty() && !isSafeSoon(writer.writtenPosition()) ? NOT_SAFE : refusal;
         }
 
         /// Deletes keys that remain from an earlier attempt.
-        private String empty(InternalClient writer, int slot) {
+        private String deleteOldKeys(InternalClient writer, int slot) {
             var refusal = "";
             while (refusal.isEmpty() && writer.writeUnlink(DATABASE, slot) > 0) {
                 refusal = run(writer);
@@ -373,7 +373,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         private static String run(InternalClient writer) {
             try {
                 var error = InternalClient.firstError(writer.askWhile(DATABASE, Receiving::mayContinue));
-                return error.isEmpty() && Context.current().isCancelled() ? OVER : error;
+                return error.isEmpty() && Context.current().isCancelled() ? TRANSFER_ENDED : error;
             } catch (IllegalArgumentException malformed) {
                 return ErrorText.of(malformed);
             } catch (InterruptedException ending) {
@@ -460,7 +460,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             if (System.nanoTime() - beganNs > timeoutNs) {
                 return false;
             }
-            LockSupport.parkNanos(LOOK_NS);
+            LockSupport.parkNanos(POLL_NS);
         }
         return true;
     }

@@ -55,7 +55,7 @@ final class SlotSender implements AutoCloseable {
     private final RateLimit unlimited = new RateLimit(RateLimit.NONE, MonotonicClock.SYSTEM);
     private final BooleanSupplier isCancelled;
     private final Call call = new Call();
-    private final StreamObserver<SlotData> up;
+    private final StreamObserver<SlotData> requests;
     private final MigrationBuffer pieces = new MigrationBuffer(MemoryCeiling.PROCESS);
     private final SlotChanges changes;
     private final NativeBytes keyBytes = new NativeBytes();
@@ -85,8 +85,8 @@ final class SlotSender implements AutoCloseable {
         this.longCommands = longCommands;
         this.limit = limit;
         this.isCancelled = isCancelled;
-        up = SlotReceiverGrpc.newStub(target).receive(call);
-        up.onNext(
+        requests = SlotReceiverGrpc.newStub(target).receive(call);
+        requests.onNext(
                 SlotData.newBuilder().setMap(map).setBegan(transfer.getBegan()).build());
         access = keyspace.access();
     }
@@ -98,16 +98,16 @@ final class SlotSender implements AutoCloseable {
         long position = 0;
         do {
             var selection = new KeySelection(position, pieces);
-            var stay = hold(slot);
+            var slowCommand = lockSlot(slot);
             try {
                 do {
                     position = access.keys().show(slot, position, selection);
                 } while (position != 0 && !selection.isFull());
                 changes.copied(slot, position, selection.omitted());
             } finally {
-                release(slot, stay);
+                release(slot, slowCommand);
             }
-            passIfFull(limit);
+            sendBufferedIfFull(limit);
             sendEach(selection.postponed(), limit);
             for (var name : selection.large()) {
                 sendInParts(slot, name);
@@ -134,7 +134,7 @@ final class SlotSender implements AutoCloseable {
     private void sendJournal() throws IOException, InterruptedException {
         long end = journal.end();
         while (changes.read(end, pieces)) {
-            passIfFull(unlimited);
+            sendBufferedIfFull(unlimited);
         }
     }
 
@@ -145,14 +145,14 @@ final class SlotSender implements AutoCloseable {
             int slot = ofSlot.getKey();
             Queue<SizedKey> keys = null;
             do {
-                var stay = hold(slot);
+                var slowCommand = lockSlot(slot);
                 try {
                     keys = keys == null ? largestFirst(ofSlot.getValue()) : keys;
                     copySome(keys);
                 } finally {
-                    release(slot, stay);
+                    release(slot, slowCommand);
                 }
-                passIfFull(withLimit);
+                sendBufferedIfFull(withLimit);
             } while (!keys.isEmpty());
         }
     }
@@ -188,7 +188,7 @@ final class SlotSender implements AutoCloseable {
         pieces.unlink(name);
         while (!copy.isOver()) {
             sendJournal();
-            var stay = hold(slot);
+            var slowCommand = lockSlot(slot);
             try {
                 // A part contains the effects of all earlier commands, so it must follow them.
                 long end = journal.end();
@@ -198,29 +198,29 @@ final class SlotSender implements AutoCloseable {
                 copy.writePart();
                 changes.copiedPart(copy);
             } finally {
-                release(slot, stay);
+                release(slot, slowCommand);
             }
-            passIfFull(copy.isCatchingUp() ? unlimited : limit);
+            sendBufferedIfFull(copy.isCatchingUp() ? unlimited : limit);
         }
     }
 
     /// Locks a slot and registers the work as a slow command, because a value may be large. Event loops that need the
     /// slot serve other clients meanwhile.
-    private LongCommands.Running hold(int slot) {
-        var stay = longCommands.begin(false);
+    private LongCommands.Running lockSlot(int slot) {
+        var slowCommand = longCommands.begin(false);
         keyspace.locks().forLongCommands().lock(slot);
         access.begin(SlotReceiver.DATABASE, Access.BEFORE_ALL);
-        return stay;
+        return slowCommand;
     }
 
-    private void release(int slot, LongCommands.Running stay) {
+    private void release(int slot, LongCommands.Running slowCommand) {
         keyspace.locks().unlock(slot);
-        stay.end();
+        slowCommand.end();
     }
 
-    private void passIfFull(RateLimit withLimit) throws IOException, InterruptedException {
+    private void sendBufferedIfFull(RateLimit withLimit) throws IOException, InterruptedException {
         if (pieces.isFull()) {
-            pass(withLimit);
+            sendBuffered(withLimit);
         }
         requireNotCancelled();
     }
@@ -232,17 +232,17 @@ final class SlotSender implements AutoCloseable {
     }
 
     /// Sends all pieces, as fast as the target accepts them.
-    private void pass(RateLimit withLimit) throws IOException, InterruptedException {
+    private void sendBuffered(RateLimit withLimit) throws IOException, InterruptedException {
         for (var piece = pieces.take(); piece != null; piece = pieces.take()) {
             try {
-                pass(piece, withLimit);
+                sendBuffered(piece, withLimit);
             } finally {
                 piece.release();
             }
         }
     }
 
-    private void pass(ByteBuf piece, RateLimit withLimit) throws IOException, InterruptedException {
+    private void sendBuffered(ByteBuf piece, RateLimit withLimit) throws IOException, InterruptedException {
         int size = piece.readableBytes();
         for (int at = 0, length; at < size && !call.isOver; at += length) {
             length = Math.min(MESSAGE_BYTES_MAX, size - at);
@@ -256,7 +256,7 @@ final class SlotSender implements AutoCloseable {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(CANCEL_CHECK_MS));
             }
             if (!call.isOver) {
-                up.onNext(SlotData.newBuilder()
+                requests.onNext(SlotData.newBuilder()
                         .setCommands(UnsafeByteOperations.unsafeWrap(piece.nioBuffer(at, length)))
                         .setUnfinished(at + length < size)
                         .build());
@@ -269,9 +269,9 @@ final class SlotSender implements AutoCloseable {
     /// @throws IOException if the target cannot be reached, stops answering or refuses the keys, or if the
     ///     migration was cancelled
     SlotsReceived confirm() throws IOException, InterruptedException {
-        pass(unlimited);
+        sendBuffered(unlimited);
         if (!call.isOver) {
-            up.onNext(SlotData.newBuilder().setConfirm(true).build());
+            requests.onNext(SlotData.newBuilder().setConfirm(true).build());
         }
         var received = call.next();
         while (received == null) {

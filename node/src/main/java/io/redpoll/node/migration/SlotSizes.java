@@ -7,10 +7,10 @@ import io.redpoll.node.store.Keyspace;
 /// over. Used by one thread, which holds no slot lock.
 final class SlotSizes implements AutoCloseable {
     /// How many keys of a slot are measured to estimate the size of all.
-    private static final int KEYS_LOOKED_AT = 5;
+    private static final int SAMPLED_KEYS = 5;
 
     /// How many elements of a large value are measured.
-    private static final int ELEMENTS_LOOKED_AT = 5;
+    private static final int SAMPLED_ELEMENTS = 5;
 
     private final Keyspace keyspace;
     private final Access access;
@@ -30,7 +30,7 @@ final class SlotSizes implements AutoCloseable {
         keyspace.locks().lock(slot);
         try {
             int count = keys.keysInSlot(
-                    slot, KEYS_LOOKED_AT, (key, type) -> seen[0] += Math.max(0, keys.bytes(key, ELEMENTS_LOOKED_AT)));
+                    slot, SAMPLED_KEYS, (key, type) -> seen[0] += Math.max(0, keys.bytes(key, SAMPLED_ELEMENTS)));
             return count == 0 ? 0 : seen[0] * keys.countInSlot(slot) / count;
         } finally {
             keyspace.locks().unlock(slot);

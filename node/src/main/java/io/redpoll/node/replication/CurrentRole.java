@@ -47,24 +47,24 @@ final class CurrentRole {
 
     /// Why this node is not linked to its master; empty if it is, or if it has none.
     String linkError() {
-        var following = links.current();
-        return following == null ? "" : following.linkError();
+        var link = links.current();
+        return link == null ? "" : link.linkError();
     }
 
     /// Whether this node has all data of the shard: it is the master, or a replica that is connected to the
     /// master.
-    boolean hasWholeData() {
-        var following = links.current();
-        return masterState.isMaster() || (following != null && following.link() == FeedReceiver.Link.CONNECTED);
+    boolean hasAllData() {
+        var link = links.current();
+        return masterState.isMaster() || (link != null && link.link() == FeedReceiver.Link.CONNECTED);
     }
 
     /// Whether this node is connected to the master with this id, and has a copy of its data.
     boolean isSyncedWith(String masterId) {
-        var following = links.current();
-        return following != null
-                && following.master().id().equals(masterId)
-                && following.link() == FeedReceiver.Link.CONNECTED
-                && following.isCaughtUp();
+        var link = links.current();
+        return link != null
+                && link.master().id().equals(masterId)
+                && link.link() == FeedReceiver.Link.CONNECTED
+                && link.isCaughtUp();
     }
 
     /// Whether this node is not in a cluster, was the last master that it knows of, and waits for an election or for
@@ -84,7 +84,7 @@ final class CurrentRole {
         if (masterState.isMaster()) {
             return new ReplicationChain(masterState.epoch(), List.of());
         }
-        var following = links.current();
-        return following == null ? null : following.upstream();
+        var link = links.current();
+        return link == null ? null : link.upstream();
     }
 }

@@ -6,7 +6,7 @@ import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.node.cluster.NodeAnnouncement;
-import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.GrpcReplica;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.Master;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// master. Safe for any thread; only one failover runs at a time.
 final class Failover {
     private static final Logger LOG = Logger.getLogger(Failover.class.getName());
-    private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long PAUSE_MS_MAX = TimeUnit.DAYS.toMillis(1);
     private static final long CALL_SECONDS = 5;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -66,7 +66,7 @@ final class Failover {
     private final NodeIdentity identity;
     private final Master self;
     private final LocalData data;
-    private final Feeds feeds;
+    private final ConnectedReplicas replicas;
     private final MasterLinks links;
     private final StrictGate gate;
     private final HandOver handOver;
@@ -83,7 +83,7 @@ final class Failover {
             NodeIdentity identity,
             Master self,
             LocalData data,
-            Feeds feeds,
+            ConnectedReplicas replicas,
             MasterLinks links,
             StrictGate gate,
             HandOver handOver,
@@ -92,7 +92,7 @@ final class Failover {
         this.identity = identity;
         this.self = self;
         this.data = data;
-        this.feeds = feeds;
+        this.replicas = replicas;
         this.links = links;
         this.gate = gate;
         this.handOver = handOver;
@@ -106,13 +106,13 @@ final class Failover {
     /// Begins a failover in the background.
     ///
     /// @return false if one is in progress
-    synchronized boolean begin(FailoverOptions wanted) {
+    synchronized boolean begin(FailoverOptions options) {
         if (state != State.NO_FAILOVER) {
             return false;
         }
         aborted = false;
         state = State.WAITING_FOR_SYNC;
-        Thread.ofVirtual().name("failover").start(() -> run(wanted));
+        Thread.ofVirtual().name("failover").start(() -> run(options));
         return true;
     }
 
@@ -127,9 +127,9 @@ final class Failover {
         return true;
     }
 
-    private void run(FailoverOptions wanted) {
+    private void run(FailoverOptions options) {
         try {
-            var successor = awaitSuccessor(wanted);
+            var successor = awaitSuccessor(options);
             if (successor == null) {
                 handOver.resumeWrites();
                 return;
@@ -145,26 +145,26 @@ final class Failover {
     }
 
     /// Pauses writes, and waits for a replica that has all of them; null after the timeout or a cancellation.
-    private @Nullable GrpcReplica awaitSuccessor(FailoverOptions wanted) {
-        long began = data.time().nowNs();
-        long limitNs = wanted.timeoutMs() == 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(wanted.timeoutMs());
-        BooleanSupplier isOverdue = () -> data.time().nowNs() - began >= limitNs;
+    private @Nullable GrpcReplica awaitSuccessor(FailoverOptions options) {
+        long beganNs = data.time().nowNs();
+        long limitNs = options.timeoutMs() == 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
+        BooleanSupplier isOverdue = () -> data.time().nowNs() - beganNs >= limitNs;
         if (!handOver.pauseWrites(PAUSE_MS_MAX, () -> aborted || isOverdue.getAsBoolean())) {
             LOG.log(Level.WARNING, "FAILOVER: cancelled while it waited for a slow command");
             return null;
         }
         long position = data.journal().end();
         while (!aborted && role.isMaster()) {
-            for (var feed : feeds.nodes()) {
-                boolean isWanted = wanted.target() == null
-                        || feed.nodeId().equals(wanted.target().nodeId());
-                if (isWanted && feed.isOnline() && end(feed) >= position) {
-                    return feed;
+            for (var replica : replicas.nodes()) {
+                boolean isWanted = options.target() == null
+                        || replica.nodeId().equals(options.target().nodeId());
+                if (isWanted && replica.isOnline() && end(replica) >= position) {
+                    return replica;
                 }
             }
             if (isOverdue.getAsBoolean()) {
-                var target = wanted.target();
-                if (target != null && wanted.isForced()) {
+                var target = options.target();
+                if (target != null && options.isForced()) {
                     LOG.log(
                             Level.WARNING,
                             "FAILOVER: FORCE promotes a replica that has not received all writes: the missing writes will be lost");
@@ -173,7 +173,7 @@ final class Failover {
                 LOG.log(Level.WARNING, "FAILOVER: cancelled, because no replica has received all writes in time");
                 return null;
             }
-            data.time().parkNs(this, LOOK_NS);
+            data.time().parkNs(this, POLL_NS);
         }
         LOG.log(Level.INFO, ABORTED);
         return null;
@@ -188,10 +188,10 @@ final class Failover {
     private void promote(GrpcReplica successor) throws IOException {
         var shard = identity.shardId();
         long epoch = role.nextEpoch();
-        var others = feeds.nodes();
+        var others = replicas.nodes();
         var channel = channelTo(successor);
         try {
-            if (!answers(channel)) {
+            if (!isReachable(channel)) {
                 handOver.resumeWrites();
                 return;
             }
@@ -222,12 +222,12 @@ final class Failover {
 
     /// Whether the replica can be reached and accepts the login before the failover is cancelled. If not, nothing has
     /// changed yet.
-    private boolean answers(ManagedChannel channel) {
+    private boolean isReachable(ManagedChannel channel) {
         var reply = ShardGrpc.newFutureStub(channel)
                 .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
                 .status(StatusRequest.getDefaultInstance());
         while (!reply.isDone() && !aborted) {
-            data.time().parkNs(this, LOOK_NS);
+            data.time().parkNs(this, POLL_NS);
         }
         if (aborted) {
             LOG.log(Level.INFO, ABORTED);
@@ -307,7 +307,7 @@ final class Failover {
     private void beginNewerEpoch(long epoch) throws IOException {
         synchronized (role) {
             if (role.isMaster() || (links.current() == null && identity.promisedEpoch() < epoch)) {
-                feeds.endAll("a failover was not completed");
+                replicas.endAll("a failover was not completed");
                 role.becomeMaster(epoch, role.ownCoordinator());
             }
         }

@@ -24,9 +24,9 @@ final class FailoverPause {
     private final Pauses pauses;
     private final ScheduledExecutorService timer;
 
-    private long pause;
+    private long writePause;
     private @Nullable Future<?> pauseTimeout;
-    private long vacancy;
+    private long electionWait;
     private boolean isOver = true;
 
     FailoverPause(ServingState state, Pauses pauses, ScheduledExecutorService timer) {
@@ -42,22 +42,22 @@ final class FailoverPause {
     /// @return the number of the pause
     synchronized long pauseWrites(long milliseconds, boolean alsoReads) {
         pauses.begin(alsoReads ? ServingState.PAUSED | ServingState.BETWEEN_MASTERS : ServingState.PAUSED);
-        long begun = ++pause;
+        long number = ++writePause;
         if (pauseTimeout != null) {
             pauseTimeout.cancel(false);
         }
-        pauseTimeout = timer.schedule(() -> endPause(begun), milliseconds, TimeUnit.MILLISECONDS);
-        return begun;
+        pauseTimeout = timer.schedule(() -> endPause(number), milliseconds, TimeUnit.MILLISECONDS);
+        return number;
     }
 
     /// Ends the pause that [#pauseWrites(long, boolean)] began, so that writes continue.
     synchronized void endPause() {
-        endPause(pause);
+        endPause(writePause);
     }
 
     /// Ends the pause with this number, unless another one has replaced it.
-    synchronized void endPause(long begun) {
-        if (begun == pause) {
+    synchronized void endPause(long number) {
+        if (number == writePause) {
             pauses.end(isOver ? ServingState.PAUSED | ServingState.BETWEEN_MASTERS : ServingState.PAUSED);
         }
     }
@@ -67,14 +67,14 @@ final class FailoverPause {
         if (isOver) {
             isOver = false;
             pauses.begin(ServingState.BETWEEN_MASTERS);
-            long begun = ++vacancy;
-            timer.schedule(() -> giveUp(begun), MS_MAX, TimeUnit.MILLISECONDS);
+            long number = ++electionWait;
+            timer.schedule(() -> timeOut(number), MS_MAX, TimeUnit.MILLISECONDS);
         }
     }
 
     /// Called when this node is not the master any more: commands that were paused now wait for the next master.
     synchronized void steppedDown() {
-        pause++;
+        writePause++;
         if (state.is(ServingState.BETWEEN_MASTERS)) {
             state.lift(ServingState.PAUSED);
         } else {
@@ -82,8 +82,8 @@ final class FailoverPause {
         }
     }
 
-    private synchronized void giveUp(long begun) {
-        if (begun == vacancy) {
+    private synchronized void timeOut(long number) {
+        if (number == electionWait) {
             pauses.end(ServingState.BETWEEN_MASTERS);
         }
     }
@@ -91,8 +91,8 @@ final class FailoverPause {
     /// Called when it is known which node is the master.
     synchronized void end() {
         isOver = true;
-        vacancy++;
-        pause++;
+        electionWait++;
+        writePause++;
         pauses.end(ServingState.PAUSED | ServingState.BETWEEN_MASTERS);
     }
 }

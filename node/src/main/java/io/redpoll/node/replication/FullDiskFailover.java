@@ -51,7 +51,7 @@ public final class FullDiskFailover {
         }
         var strict = member.strictConfig();
         int needed = strict.needsDisk() ? 1 + strict.replicas() : 1;
-        return member.feeds().nodesWithRoom() >= needed && (control != null || !sentinels.isEmpty());
+        return member.replicas().nodesWithRoom() >= needed && (control != null || !sentinels.isEmpty());
     }
 
     private void ask() {

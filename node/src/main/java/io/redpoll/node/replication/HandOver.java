@@ -1,6 +1,6 @@
 package io.redpoll.node.replication;
 
-import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.StrictGate;
 import java.util.concurrent.TimeUnit;
@@ -13,13 +13,13 @@ final class HandOver {
     private static final long CONFIRMATION_NS_MAX = TimeUnit.MILLISECONDS.toNanos(300);
 
     private final LocalData data;
-    private final Feeds feeds;
+    private final ConnectedReplicas replicas;
     private final StrictGate gate;
     private final FailoverPause failoverPause;
 
-    HandOver(LocalData data, Feeds feeds, StrictGate gate, FailoverPause failoverPause) {
+    HandOver(LocalData data, ConnectedReplicas replicas, StrictGate gate, FailoverPause failoverPause) {
         this.data = data;
-        this.feeds = feeds;
+        this.replicas = replicas;
         this.gate = gate;
         this.failoverPause = failoverPause;
     }
@@ -35,7 +35,7 @@ final class HandOver {
         if (!data.awaitWrites(isCancelled)) {
             return false;
         }
-        feeds.quorum().askForAcknowledgements(data.time().nowNs());
+        replicas.quorum().askForAcknowledgements(data.time().nowNs());
         if (isStrict) {
             gate.awaitReplies(CONFIRMATION_NS_MAX);
         }

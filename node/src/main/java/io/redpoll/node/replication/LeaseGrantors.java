@@ -1,26 +1,26 @@
 package io.redpoll.node.replication;
 
-import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.shard.WriteLease;
 import java.util.HashMap;
 import java.util.Map;
 
 /// Connects the [WriteLease] to this node's replicas and sentinels. Safe for any thread.
 final class LeaseGrantors implements WriteLease.Grantors {
-    private final Feeds feeds;
+    private final ConnectedReplicas replicas;
     private final WatchingSentinels sentinels;
 
-    LeaseGrantors(Feeds feeds, WatchingSentinels sentinels) {
-        this.feeds = feeds;
+    LeaseGrantors(ConnectedReplicas replicas, WatchingSentinels sentinels) {
+        this.replicas = replicas;
         this.sentinels = sentinels;
     }
 
     @Override
     public Map<String, Long> confirmations() {
         var confirmations = new HashMap<String, Long>();
-        for (var feed : feeds.nodes()) {
-            if (feed.isOnline()) {
-                confirmations.put(feed.nodeId(), feed.progress().confirmedAtNs());
+        for (var replica : replicas.nodes()) {
+            if (replica.isOnline()) {
+                confirmations.put(replica.nodeId(), replica.progress().confirmedAtNs());
             }
         }
         return confirmations;
@@ -28,7 +28,7 @@ final class LeaseGrantors implements WriteLease.Grantors {
 
     @Override
     public void askReplicas(long nowNs) {
-        feeds.quorum().confirm(nowNs);
+        replicas.quorum().confirm(nowNs);
     }
 
     @Override

@@ -106,15 +106,15 @@ final class MasterLinks implements AutoCloseable {
                 config.get().priority() == 0,
                 Math.clamp(timeoutMs, SILENCE_MS_MIN, SILENCE_MS_MAX),
                 timeoutMs);
-        var copy = new ReplicaData(data, dataLoss, publication -> onPublication.accept(publication));
+        var replicaData = new ReplicaData(data, dataLoss, publication -> onPublication.accept(publication));
         return new GrpcLink(
                 data,
-                copy,
+                replicaData,
                 peers,
                 replicaLoop.next(),
                 redisMasters::switchToPsync,
                 transport -> new FeedReceiver(
-                        copy,
+                        replicaData,
                         transport,
                         data.journal(),
                         identity,
@@ -128,11 +128,11 @@ final class MasterLinks implements AutoCloseable {
 
     /// Ends the link, if there is one. Returns when nothing more is applied.
     void stop() {
-        var following = current;
-        if (following != null) {
-            following.stop();
+        var link = current;
+        if (link != null) {
+            link.stop();
             dataLoss.reset();
-            caughtUp = following.isCaughtUp();
+            caughtUp = link.isCaughtUp();
             stoppedAtNs = data.time().nowNs();
             current = null;
             data.state().master("");
@@ -146,19 +146,19 @@ final class MasterLinks implements AutoCloseable {
 
     /// Whether this node has a complete copy of the shard's data as of some moment, however long ago.
     boolean isCaughtUp() {
-        var following = current;
-        return following == null ? caughtUp : following.isCaughtUp();
+        var link = current;
+        return link == null ? caughtUp : link.isCaughtUp();
     }
 
-    void caughtUp(boolean is) {
-        caughtUp = is;
+    void caughtUp(boolean isCaughtUp) {
+        caughtUp = isCaughtUp;
     }
 
     /// Called when more of this node's append-only file is on disk.
-    void durableMoved() {
-        var following = current;
-        if (following != null) {
-            following.durableMoved();
+    void onDurable() {
+        var link = current;
+        if (link != null) {
+            link.onDurable();
         }
     }
 

@@ -2,20 +2,20 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.bus.Publications;
 import io.redpoll.node.pubsub.Broadcast;
-import io.redpoll.node.replication.psync.RespReplicas;
-import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.psync.PsyncReplicas;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.rpc.Publication;
 
 /// Sends messages that are published on a master to the clients of its replicas, as Redis does without a cluster. They
 /// travel with the journal.
 public final class ReplicaBroadcast implements Broadcast {
-    private final Feeds feeds;
-    private final RespReplicas respReplicas;
+    private final ConnectedReplicas replicas;
+    private final PsyncReplicas psyncReplicas;
 
-    ReplicaBroadcast(Feeds feeds, RespReplicas respReplicas) {
-        this.feeds = feeds;
-        this.respReplicas = respReplicas;
+    ReplicaBroadcast(ConnectedReplicas replicas, PsyncReplicas psyncReplicas) {
+        this.replicas = replicas;
+        this.psyncReplicas = psyncReplicas;
     }
 
     @Override
@@ -29,18 +29,18 @@ public final class ReplicaBroadcast implements Broadcast {
     }
 
     private void publish(Slice channel, Slice message, boolean sharded) {
-        if (feeds.isEmpty()) {
+        if (replicas.isEmpty()) {
             return;
         }
-        passOn(Publications.of(channel, message, sharded));
+        forward(Publications.of(channel, message, sharded));
     }
 
     /// Forwards a message to this node's replicas. It was published on this node, or on its master.
-    public void passOn(Publication publication) {
-        if (feeds.isEmpty()) {
+    public void forward(Publication publication) {
+        if (replicas.isEmpty()) {
             return;
         }
-        respReplicas.published(publication);
-        feeds.nodes().forEach(feed -> feed.publish(publication));
+        psyncReplicas.published(publication);
+        replicas.nodes().forEach(replica -> replica.publish(publication));
     }
 }

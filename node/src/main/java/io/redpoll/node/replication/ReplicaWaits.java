@@ -2,9 +2,9 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.journal.Journal;
-import io.redpoll.node.replication.psync.RespReplicas;
+import io.redpoll.node.replication.psync.PsyncReplicas;
 import io.redpoll.node.replication.stream.AcknowledgementListener;
-import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.session.Session;
 import io.redpoll.node.session.Waiting;
@@ -18,15 +18,15 @@ import org.jspecify.annotations.Nullable;
 /// The sessions that are blocked in WAIT or WAITAOF. No thread blocks: the thread that receives an acknowledgement
 /// resumes the sessions that now have enough acknowledgements.
 final class ReplicaWaits implements AcknowledgementListener {
-    private final Feeds feeds;
-    private final RespReplicas respReplicas;
+    private final ConnectedReplicas connectedReplicas;
+    private final PsyncReplicas psyncReplicas;
     private final LocalData data;
     private final Journal journal;
     private final Set<Wait> waits = ConcurrentHashMap.newKeySet();
 
-    ReplicaWaits(Feeds feeds, RespReplicas respReplicas, LocalData data) {
-        this.feeds = feeds;
-        this.respReplicas = respReplicas;
+    ReplicaWaits(ConnectedReplicas connectedReplicas, PsyncReplicas psyncReplicas, LocalData data) {
+        this.connectedReplicas = connectedReplicas;
+        this.psyncReplicas = psyncReplicas;
         this.data = data;
         this.journal = data.journal();
         journal.file().onDurable(position -> check());
@@ -54,8 +54,8 @@ final class ReplicaWaits implements AcknowledgementListener {
         waits.add(wait);
         if (wait.replicas > 0) {
             // Replicas otherwise acknowledge only periodically.
-            feeds.quorum().askForAcknowledgements(data.time().nowNs());
-            respReplicas.askForAcknowledgements(wait.position);
+            connectedReplicas.quorum().askForAcknowledgements(data.time().nowNs());
+            psyncReplicas.askForAcknowledgements(wait.position);
         }
         if (timeoutMs > 0) {
             wait.timeout = wait.session.connection().schedule(() -> wait.end(null), timeoutMs);
@@ -112,8 +112,8 @@ final class ReplicaWaits implements AcknowledgementListener {
 
         boolean isOver() {
             return durable
-                    ? lacksFile() || (local(position) >= local && feeds.durable(position) >= replicas)
-                    : feeds.received(position) >= replicas;
+                    ? lacksFile() || (local(position) >= local && connectedReplicas.durable(position) >= replicas)
+                    : connectedReplicas.received(position) >= replicas;
         }
 
         /// Whether `appendonly` was switched off while the session waits for the file.
@@ -148,9 +148,9 @@ final class ReplicaWaits implements AcknowledgementListener {
             } else if (durable) {
                 reply.array(2);
                 reply.integer(local(position));
-                reply.integer(feeds.durable(position));
+                reply.integer(connectedReplicas.durable(position));
             } else {
-                reply.integer(feeds.received(position));
+                reply.integer(connectedReplicas.received(position));
             }
         }
 

@@ -16,7 +16,7 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.error.CommandException;
-import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.GrpcReplica;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.replication.stream.Replica;
@@ -42,7 +42,7 @@ public final class ReplicationCommands implements Family {
     private final RoleChanges roleChanges;
     private final Failover masterFailover;
     private final LocalData data;
-    private final Feeds feeds;
+    private final ConnectedReplicas connectedReplicas;
     private final ReplicaWaits waits;
     private final WatchingSentinels sentinels;
     private final Consumer<Optional<HostAndPort>> onReplicaOf;
@@ -54,7 +54,7 @@ public final class ReplicationCommands implements Family {
             RoleChanges roleChanges,
             Failover masterFailover,
             LocalData data,
-            Feeds feeds,
+            ConnectedReplicas connectedReplicas,
             ReplicaWaits waits,
             WatchingSentinels sentinels,
             Consumer<Optional<HostAndPort>> onReplicaOf) {
@@ -62,7 +62,7 @@ public final class ReplicationCommands implements Family {
         this.roleChanges = roleChanges;
         this.masterFailover = masterFailover;
         this.data = data;
-        this.feeds = feeds;
+        this.connectedReplicas = connectedReplicas;
         this.waits = waits;
         this.sentinels = sentinels;
         this.onReplicaOf = onReplicaOf;
@@ -137,7 +137,7 @@ public final class ReplicationCommands implements Family {
             if (master.isPresent()) {
                 roleChanges.replicaOf(master.get().host(), master.get().port());
             } else {
-                roleChanges.promoteMyself();
+                roleChanges.replicaOfNoOne();
             }
             onReplicaOf.accept(master);
             return Optional.empty();
@@ -183,8 +183,8 @@ public final class ReplicationCommands implements Family {
             call.reply().ok();
             return;
         }
-        var wanted = wantedFailover(call);
-        if (!masterFailover.begin(wanted)) {
+        var options = parseFailover(call);
+        if (!masterFailover.begin(options)) {
             throw failoverInProgress();
         }
         call.reply().ok();
@@ -194,7 +194,7 @@ public final class ReplicationCommands implements Family {
         return CommandException.error("FAILOVER already in progress.");
     }
 
-    private Failover.FailoverOptions wantedFailover(Call call) {
+    private Failover.FailoverOptions parseFailover(Call call) {
         long timeoutMs = 0;
         boolean isForced = false;
         @Nullable HostAndPort target = null;
@@ -223,7 +223,7 @@ public final class ReplicationCommands implements Family {
         if (!sentinels.isEmpty()) {
             throw CommandException.error("sentinels watch this node: use SENTINEL FAILOVER there");
         }
-        var replicas = feeds.nodes();
+        var replicas = connectedReplicas.nodes();
         if (replicas.isEmpty()) {
             throw CommandException.error("FAILOVER requires connected replicas.");
         }
@@ -268,16 +268,17 @@ public final class ReplicationCommands implements Family {
         var reply = call.reply();
         long offset = data.journal().end();
         if (currentRole.isShownAsMaster()) {
-            var online = feeds.all().stream().filter(Replica::isOnline).toList();
+            var online =
+                    connectedReplicas.all().stream().filter(Replica::isOnline).toList();
             reply.array(3);
             reply.bulk("master");
             reply.integer(offset);
             reply.array(online.size());
-            for (var feed : online) {
+            for (var replica : online) {
                 reply.array(3);
-                reply.bulk(feed.host());
-                reply.bulk(Integer.toString(feed.port()));
-                reply.bulk(Long.toString(feed.received()));
+                reply.bulk(replica.host());
+                reply.bulk(Integer.toString(replica.port()));
+                reply.bulk(Long.toString(replica.received()));
             }
             return;
         }
@@ -307,9 +308,9 @@ public final class ReplicationCommands implements Family {
         if (!currentRole.isMaster()) {
             throw CommandException.WAIT_ON_REPLICA;
         }
-        int have = feeds.received(written(call));
-        if (have >= replicas || !call.mayWait()) {
-            call.reply().integer(have);
+        int acknowledged = connectedReplicas.received(written(call));
+        if (acknowledged >= replicas || !call.mayWait()) {
+            call.reply().integer(acknowledged);
         } else {
             waits.await(call.session(), (int) Math.min(Integer.MAX_VALUE, replicas), timeoutMs);
         }
@@ -341,12 +342,12 @@ public final class ReplicationCommands implements Family {
             throw CommandException.WAITAOF_WITHOUT_FILE;
         }
         long position = written(call);
-        int here = waits.local(position);
-        int there = feeds.durable(position);
-        if ((here >= local && there >= replicas) || !call.mayWait()) {
+        int localCount = waits.local(position);
+        int replicaCount = connectedReplicas.durable(position);
+        if ((localCount >= local && replicaCount >= replicas) || !call.mayWait()) {
             call.reply().array(2);
-            call.reply().integer(here);
-            call.reply().integer(there);
+            call.reply().integer(localCount);
+            call.reply().integer(replicaCount);
         } else {
             waits.awaitDurable(call.session(), (int) local, (int) Math.min(Integer.MAX_VALUE, replicas), timeoutMs);
         }

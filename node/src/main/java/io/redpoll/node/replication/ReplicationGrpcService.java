@@ -5,7 +5,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.node.config.ReplicationConfig;
-import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.GrpcReplica;
 import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.platform.time.MonotonicClock;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
     /// How many bytes gRPC buffers before a feed has to wait: several parts of a large value, so that one part is sent
     /// while the next one is prepared.
-    private static final int UNDER_WAY_BYTES = (int) Math.min(1 << 20, HeapBudget.PEERS.bytesMax() / 16);
+    private static final int BUFFERED_BYTES = (int) Math.min(1 << 20, HeapBudget.PEERS.bytesMax() / 16);
 
     /// Further streams get an eighth of that, because small messages take several times their size on the heap.
     private static final int LARGE_BUFFERS_MAX = 4;
@@ -37,8 +37,8 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
     /// The limit for a node ID, which appears in INFO and in the log.
     private static final int NAME_LENGTH_MAX = 255;
 
-    private final FeedAdmission admission;
-    private final Feeds feeds;
+    private final ReplicaAdmission admission;
+    private final ConnectedReplicas replicas;
     private final Supplier<ReplicationConfig> config;
     private final MonotonicClock clock;
 
@@ -46,29 +46,33 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
     private final AtomicInteger streamCount = new AtomicInteger();
 
     ReplicationGrpcService(
-            FeedAdmission admission, Feeds feeds, Supplier<ReplicationConfig> config, MonotonicClock clock) {
+            ReplicaAdmission admission,
+            ConnectedReplicas replicas,
+            Supplier<ReplicationConfig> config,
+            MonotonicClock clock) {
         this.admission = admission;
-        this.feeds = feeds;
+        this.replicas = replicas;
         this.config = config;
         this.clock = clock;
     }
 
     @Override
     public StreamObserver<ReplicaMessage> stream(StreamObserver<MasterMessage> observer) {
-        var down = (ServerCallStreamObserver<MasterMessage>) observer;
+        var replicaStream = (ServerCallStreamObserver<MasterMessage>) observer;
         int count = streamCount.incrementAndGet();
-        var up = new Up(down, PeerConnection.current());
-        Context.current().addListener(over -> up.leave(), Runnable::run);
-        down.setOnReadyThreshold(count <= LARGE_BUFFERS_MAX ? UNDER_WAY_BYTES : UNDER_WAY_BYTES / 8);
+        var receiver = new ReplicaMessages(replicaStream, PeerConnection.current());
+        Context.current().addListener(over -> receiver.leave(), Runnable::run);
+        replicaStream.setOnReadyThreshold(count <= LARGE_BUFFERS_MAX ? BUFFERED_BYTES : BUFFERED_BYTES / 8);
         // With a handler, sending to a replica that has disconnected is not an error.
-        down.setOnCancelHandler(up::gone);
-        down.setOnReadyHandler(up::ready);
-        if (count > 2 * Feeds.REPLICAS_MAX) {
-            up.hasHello = true;
-            down.onError(
-                    Status.RESOURCE_EXHAUSTED.withDescription(Feeds.TOO_MANY).asRuntimeException());
+        replicaStream.setOnCancelHandler(receiver::disconnected);
+        replicaStream.setOnReadyHandler(receiver::ready);
+        if (count > 2 * ConnectedReplicas.REPLICAS_MAX) {
+            receiver.hasHello = true;
+            replicaStream.onError(Status.RESOURCE_EXHAUSTED
+                    .withDescription(ConnectedReplicas.TOO_MANY)
+                    .asRuntimeException());
         }
-        return up;
+        return receiver;
     }
 
     @Override
@@ -76,34 +80,34 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
         var call = (ServerCallStreamObserver<StandbyHeartbeat>) observer;
         var checks = PeerConnection.current()
                 .eventLoop()
-                .scheduleWithFixedDelay(() -> standIn(request.getNodeId(), call), 1, 1, TimeUnit.SECONDS);
+                .scheduleWithFixedDelay(() -> sendStandbyHeartbeat(request.getNodeId(), call), 1, 1, TimeUnit.SECONDS);
         call.setOnCancelHandler(() -> checks.cancel(false));
         call.onNext(StandbyHeartbeat.getDefaultInstance());
     }
 
     /// While the event loop of a stream is blocked, neither side can hear the other, and neither must count as silent.
-    private void standIn(String nodeId, ServerCallStreamObserver<StandbyHeartbeat> call) {
-        for (var feed : feeds.nodes()) {
-            if (feed.nodeId().equals(nodeId) && feed.stalledNs() > 0 && call.isReady()) {
-                feed.progress().heard(clock.nowNs());
+    private void sendStandbyHeartbeat(String nodeId, ServerCallStreamObserver<StandbyHeartbeat> call) {
+        for (var replica : replicas.nodes()) {
+            if (replica.nodeId().equals(nodeId) && replica.stalledNs() > 0 && call.isReady()) {
+                replica.progress().heard(clock.nowNs());
                 call.onNext(StandbyHeartbeat.getDefaultInstance());
             }
         }
     }
 
-    private final class Up implements StreamObserver<ReplicaMessage> {
-        private final ServerCallStreamObserver<MasterMessage> down;
+    private final class ReplicaMessages implements StreamObserver<ReplicaMessage> {
+        private final ServerCallStreamObserver<MasterMessage> replicaStream;
         private final PeerConnection peer;
 
         /// The call, and the thread that handles its first message. The stream counts until both have ended.
         private final AtomicInteger users = new AtomicInteger(1);
 
         private boolean hasHello;
-        private volatile boolean isGone;
-        private volatile @Nullable GrpcReplica feed;
+        private volatile boolean isDisconnected;
+        private volatile @Nullable GrpcReplica replica;
 
-        Up(ServerCallStreamObserver<MasterMessage> down, PeerConnection peer) {
-            this.down = down;
+        ReplicaMessages(ServerCallStreamObserver<MasterMessage> replicaStream, PeerConnection peer) {
+            this.replicaStream = replicaStream;
             this.peer = peer;
         }
 
@@ -119,9 +123,9 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
                     }
                 });
             } else if (message.hasAck()) {
-                var feeding = feed;
-                if (feeding != null) {
-                    feeding.acknowledged(message.getAck());
+                var current = replica;
+                if (current != null) {
+                    current.acknowledged(message.getAck());
                 }
             }
         }
@@ -140,46 +144,46 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
             }
             var denial = admission.claimsMembership(hello) ? peer.user().refusal(Right.CLUSTER) : null;
             var refusal = denial == null ? admission.admit(hello, host) : admission.refusal(denial);
-            var admitted = refusal == null ? admission.feed(hello, host, down, peer.eventLoop()) : null;
+            var admitted = refusal == null ? admission.register(hello, host, replicaStream, peer.eventLoop()) : null;
             if (admitted == null) {
                 refuse(refusal == null ? admission.refusal("not the master") : refusal);
                 return;
             }
-            feed = admitted;
-            if (isGone) {
-                gone();
+            replica = admitted;
+            if (isDisconnected) {
+                disconnected();
             }
             admitted.start(config.get().timeoutSeconds());
         }
 
         private void refuse(Refusal refusal) {
-            down.onNext(MasterMessage.newBuilder().setRefusal(refusal).build());
-            down.onCompleted();
+            replicaStream.onNext(MasterMessage.newBuilder().setRefusal(refusal).build());
+            replicaStream.onCompleted();
         }
 
         private void ready() {
-            var feeding = feed;
-            if (feeding != null) {
-                feeding.wake();
+            var current = replica;
+            if (current != null) {
+                current.wake();
             }
         }
 
-        private void gone() {
-            isGone = true;
-            var feeding = feed;
-            if (feeding != null) {
-                feeding.end("the replica has disconnected");
+        private void disconnected() {
+            isDisconnected = true;
+            var current = replica;
+            if (current != null) {
+                current.end("the replica has disconnected");
             }
         }
 
         @Override
         public void onError(Throwable broken) {
-            gone();
+            disconnected();
         }
 
         @Override
         public void onCompleted() {
-            gone();
+            disconnected();
         }
     }
 }

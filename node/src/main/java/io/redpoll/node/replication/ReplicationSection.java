@@ -5,7 +5,7 @@ import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
-import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.replication.stream.MasterLink;
 import io.redpoll.node.shard.FeedReceiver;
@@ -21,7 +21,7 @@ final class ReplicationSection implements InfoSection {
     private final CurrentRole role;
     private final NodeIdentity identity;
     private final LocalData data;
-    private final Feeds feeds;
+    private final ConnectedReplicas connectedReplicas;
     private final Failover failover;
     private final ServingChecks checks;
     private final StrictGate gate;
@@ -32,7 +32,7 @@ final class ReplicationSection implements InfoSection {
             CurrentRole role,
             NodeIdentity identity,
             LocalData data,
-            Feeds feeds,
+            ConnectedReplicas connectedReplicas,
             Failover failover,
             ServingChecks checks,
             StrictGate gate,
@@ -41,7 +41,7 @@ final class ReplicationSection implements InfoSection {
         this.role = role;
         this.identity = identity;
         this.data = data;
-        this.feeds = feeds;
+        this.connectedReplicas = connectedReplicas;
         this.failover = failover;
         this.checks = checks;
         this.gate = gate;
@@ -83,9 +83,9 @@ final class ReplicationSection implements InfoSection {
 
     private void writeLink(MasterLink link, InfoLines to) {
         var state = link.link();
-        boolean up = state == FeedReceiver.Link.CONNECTED;
-        to.line("master_link_status", up ? "up" : "down");
-        to.line("master_last_io_seconds_ago", up ? secondsSince(link.heardAtNs()) : -1);
+        boolean isUp = state == FeedReceiver.Link.CONNECTED;
+        to.line("master_link_status", isUp ? "up" : "down");
+        to.line("master_last_io_seconds_ago", isUp ? secondsSince(link.heardAtNs()) : -1);
         to.line("master_sync_in_progress", state == FeedReceiver.Link.SYNC);
         long offset = link.offset(data.journal());
         to.line("slave_read_repl_offset", offset);
@@ -93,32 +93,33 @@ final class ReplicationSection implements InfoSection {
         if (state == FeedReceiver.Link.SYNC) {
             to.line("master_sync_read_bytes", link.syncBytes());
         }
-        if (!up) {
+        if (!isUp) {
             to.line("master_link_down_since_seconds", secondsSince(link.downSinceNs()));
             to.line("master_link_down_reason", link.linkError().replaceAll("\\p{Cntrl}", " "));
         }
     }
 
     private void writeReplicas(InfoLines to) {
-        var replicas = feeds.all();
+        var replicas = connectedReplicas.all();
         var config = replicationConfig.get();
         to.line("connected_slaves", replicas.size());
         if (config.replicasToWrite() > 0 && config.lagSecondsMax() > 0) {
             to.line(
                     "min_slaves_good_slaves",
-                    feeds.good(config.lagSecondsMax(), data.time().nowNs()));
+                    connectedReplicas.countInSync(
+                            config.lagSecondsMax(), data.time().nowNs()));
         }
         int number = 0;
-        for (var feed : replicas) {
+        for (var replica : replicas) {
             to.line(
                     "slave" + number++,
                     "ip=%s,port=%d,state=%s,offset=%d,lag=%d"
                             .formatted(
-                                    feed.host(),
-                                    feed.port(),
-                                    feed.stage().word(),
-                                    feed.received(),
-                                    secondsSince(feed.heardAtNs())));
+                                    replica.host(),
+                                    replica.port(),
+                                    replica.stage().word(),
+                                    replica.received(),
+                                    secondsSince(replica.heardAtNs())));
         }
     }
 

@@ -2,7 +2,7 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.replication.stream.AcknowledgementListener;
-import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.JournalGate;
 import io.redpoll.node.shard.LeaseGate;
@@ -21,7 +21,7 @@ import java.util.function.BooleanSupplier;
 /// Safe for any thread.
 final class ReplyGates implements AcknowledgementListener {
     private final LocalData data;
-    private final Feeds feeds;
+    private final ConnectedReplicas connectedReplicas;
     private final StrictAgreement agreement;
     private final StrictGate strictGate;
     private final WriteLease writeLease;
@@ -32,16 +32,18 @@ final class ReplyGates implements AcknowledgementListener {
     ReplyGates(
             LocalData data,
             NodeIdentity identity,
-            Feeds feeds,
+            ConnectedReplicas connectedReplicas,
             WatchingSentinels sentinels,
             BooleanSupplier isMonitored) {
         this.data = data;
-        this.feeds = feeds;
+        this.connectedReplicas = connectedReplicas;
         var journal = data.journal();
-        agreement = new StrictAgreement(feeds.quorum(), journal, isMonitored, data.time());
+        agreement = new StrictAgreement(connectedReplicas.quorum(), journal, isMonitored, data.time());
         var journalGate = new JournalGate(journal, data.recovery()::isTransitory);
-        strictGate = new StrictGate(journal, feeds.quorum(), journalGate, agreement, data.state(), data.time());
-        writeLease = new WriteLease(data.state(), identity::shardId, new LeaseGrantors(feeds, sentinels), data.time());
+        strictGate =
+                new StrictGate(journal, connectedReplicas.quorum(), journalGate, agreement, data.state(), data.time());
+        writeLease = new WriteLease(
+                data.state(), identity::shardId, new LeaseGrantors(connectedReplicas, sentinels), data.time());
         leaseGate = new LeaseGate(writeLease, strictGate);
     }
 
@@ -65,7 +67,7 @@ final class ReplyGates implements AcknowledgementListener {
 
     /// Drops the held replies that the next master may contradict.
     void steppedDown(long masterPeriod) {
-        boolean isReplicated = feeds.wasReceived(data.journal().end());
+        boolean isReplicated = connectedReplicas.wasReceived(data.journal().end());
         strictGate.steppedDown(masterPeriod, isReplicated);
         if (!isReplicated) {
             writeLease.giveUp();
@@ -76,13 +78,13 @@ final class ReplyGates implements AcknowledgementListener {
     /// configured, and a replica that can be elected has it. If the cluster map lists no replicas, the append-only
     /// file must have it, if there is one.
     boolean isSafe(long position) {
-        feeds.quorum().askForAcknowledgements(data.time().nowNs());
+        connectedReplicas.quorum().askForAcknowledgements(data.time().nowNs());
         var replicas = data.state().slots().replicas();
         var file = data.journal().file();
         return strictGate.isSafe(position)
                 && (replicas.isEmpty()
                         ? !file.hasFile() || position <= file.written()
-                        : feeds.isAnySuccessorAt(position, replicas, agreement.replicas() > 0));
+                        : connectedReplicas.isAnySuccessorAt(position, replicas, agreement.replicas() > 0));
     }
 
     StrictConfig strictConfig() {

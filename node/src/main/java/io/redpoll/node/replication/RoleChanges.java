@@ -140,8 +140,8 @@ final class RoleChanges {
             }
             links.stop();
             try (var buffer = new ReassemblyBuffer();
-                    var nothing = new FullSync(data, 0, EpochTable.EMPTY, buffer, 0, () -> false)) {
-                nothing.replace();
+                    var emptySync = new FullSync(data, 0, EpochTable.EMPTY, buffer, 0, () -> false)) {
+                emptySync.replace();
             }
             identity.leave();
             links.caughtUp(false);
@@ -158,7 +158,7 @@ final class RoleChanges {
 
     /// REPLICAOF NO ONE: becomes the master in a new epoch, and no longer waits for the sentinels that watched
     /// this node before.
-    void promoteMyself() throws IOException {
+    void replicaOfNoOne() throws IOException {
         synchronized (role) {
             standalone.rememberSentinels(false);
             gates.writeLease().forgetTerms();
@@ -213,9 +213,9 @@ final class RoleChanges {
 
     /// Saves what has changed about the master and the sentinels, and reconnects if no sentinel names a master.
     void tick() throws IOException {
-        var following = links.current();
-        if (following != null && following.hasReplaced()) {
-            noteReplaced(following);
+        var link = links.current();
+        if (link != null && link.hasReplaced()) {
+            noteReplaced(link);
         }
         if (!data.state().isClusterEnabled() && !standalone.hasSentinels() && hasSentinels.getAsBoolean()) {
             noteSentinels();
@@ -225,11 +225,11 @@ final class RoleChanges {
         }
     }
 
-    private void noteReplaced(MasterLink following) throws IOException {
+    private void noteReplaced(MasterLink link) throws IOException {
         synchronized (role) {
-            if (following.equals(links.current())) {
-                following.replaced();
-                standalone.remember(role.masterEpoch(), following.master());
+            if (link.equals(links.current())) {
+                link.replaced();
+                standalone.remember(role.masterEpoch(), link.master());
             }
         }
     }

@@ -2,8 +2,8 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.error.CommandException;
-import io.redpoll.node.replication.psync.RespReplicas;
-import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.psync.PsyncReplicas;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.session.Sessions;
 import io.redpoll.node.shard.FeedReceiver;
@@ -29,8 +29,8 @@ final class RoleEffects implements ShardRole.Effects {
     private final NodeIdentity identity;
     private final Master self;
     private final LocalData data;
-    private final Feeds feeds;
-    private final RespReplicas respReplicas;
+    private final ConnectedReplicas replicas;
+    private final PsyncReplicas psyncReplicas;
     private final ReplicaWaits waits;
     private final ReplyGates gates;
     private final FailoverPause failoverPause;
@@ -54,8 +54,8 @@ final class RoleEffects implements ShardRole.Effects {
             NodeIdentity identity,
             Master self,
             LocalData data,
-            Feeds feeds,
-            RespReplicas respReplicas,
+            ConnectedReplicas replicas,
+            PsyncReplicas psyncReplicas,
             ReplicaWaits waits,
             ReplyGates gates,
             FailoverPause failoverPause,
@@ -69,8 +69,8 @@ final class RoleEffects implements ShardRole.Effects {
         this.identity = identity;
         this.self = self;
         this.data = data;
-        this.feeds = feeds;
-        this.respReplicas = respReplicas;
+        this.replicas = replicas;
+        this.psyncReplicas = psyncReplicas;
         this.waits = waits;
         this.gates = gates;
         this.failoverPause = failoverPause;
@@ -99,8 +99,8 @@ final class RoleEffects implements ShardRole.Effects {
 
     @Override
     public boolean isInFullSync() {
-        var following = links.current();
-        return following != null && following.link() == FeedReceiver.Link.SYNC;
+        var link = links.current();
+        return link != null && link.link() == FeedReceiver.Link.SYNC;
     }
 
     @Override
@@ -109,8 +109,8 @@ final class RoleEffects implements ShardRole.Effects {
     }
 
     @Override
-    public void caughtUp(boolean is) {
-        links.caughtUp(is);
+    public void caughtUp(boolean isCaughtUp) {
+        links.caughtUp(isCaughtUp);
     }
 
     @Override
@@ -135,7 +135,7 @@ final class RoleEffects implements ShardRole.Effects {
     @Override
     public void masterPeriodEnded(long masterPeriod, String reason) {
         gates.steppedDown(masterPeriod);
-        feeds.endAll("the master stepped down: " + reason);
+        replicas.endAll("the master stepped down: " + reason);
         waits.endAll(CommandException.UNBLOCKED);
         data.keyWaits().failAll();
     }
@@ -152,20 +152,20 @@ final class RoleEffects implements ShardRole.Effects {
     public void beforeEpoch(long epoch) throws IOException {
         data.recovery().missingWrites().beforeBecomingMaster();
         if (data.recovery().missingWrites().any()) {
-            respReplicas.end(HAS_OTHER_DATA);
-            feeds.endAll(HAS_OTHER_DATA);
+            psyncReplicas.end(HAS_OTHER_DATA);
+            replicas.endAll(HAS_OTHER_DATA);
         }
         standalone.remember(epoch, null);
     }
 
     @Override
     public void betweenSnapshots(Runnable change) {
-        data.cuts().exclusively(change::run);
+        data.snapshots().exclusively(change::run);
     }
 
     @Override
     public void epochBegan() {
-        feeds.beginEpoch();
+        replicas.beginEpoch();
         checks.epochBegan();
         boolean isFirstEpoch = data.journal().epochs().starts().size() == 1; // a master's history brings a new base
         if (wasLogEdited && isFirstEpoch && data.recovery().isAppendOnly()) {
@@ -209,8 +209,8 @@ final class RoleEffects implements ShardRole.Effects {
     @Override
     public boolean tryKeepLink(Master target) {
         lastMaster = target;
-        var following = links.current();
-        return following != null && following.suits(target);
+        var link = links.current();
+        return link != null && link.suits(target);
     }
 
     @Override

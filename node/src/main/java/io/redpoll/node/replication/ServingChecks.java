@@ -3,8 +3,8 @@ package io.redpoll.node.replication;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.StrictConfig.Durability;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.DataLossPolicy;
-import io.redpoll.node.replication.stream.Feeds;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.FeedReceiver;
 import java.util.concurrent.TimeUnit;
@@ -23,7 +23,7 @@ final class ServingChecks {
 
     /// How long a master in strict mode still runs commands, and holds back their replies, while replicas are missing.
     /// After that it refuses commands. The replicas of a new master connect within this time.
-    private static final long LACK_NS_MAX = TimeUnit.SECONDS.toNanos(2);
+    private static final long MISSING_REPLICAS_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     /// The same if the replicas are connected, but the sentinels have not made them voters yet.
     private static final long JOIN_NS_MAX = TimeUnit.SECONDS.toNanos(10);
@@ -34,7 +34,7 @@ final class ServingChecks {
 
     private final CurrentRole role;
     private final LocalData data;
-    private final Feeds feeds;
+    private final ConnectedReplicas replicas;
     private final Supplier<ReplicationConfig> config;
     private final ReplyGates gates;
     private final DataLossPolicy dataLoss;
@@ -54,13 +54,13 @@ final class ServingChecks {
     ServingChecks(
             CurrentRole role,
             LocalData data,
-            Feeds feeds,
+            ConnectedReplicas replicas,
             Supplier<ReplicationConfig> config,
             ReplyGates gates,
             DataLossPolicy dataLoss) {
         this.role = role;
         this.data = data;
-        this.feeds = feeds;
+        this.replicas = replicas;
         this.config = config;
         this.gates = gates;
         this.dataLoss = dataLoss;
@@ -78,7 +78,7 @@ final class ServingChecks {
     }
 
     void run() {
-        if (role.hasWholeData()) {
+        if (role.hasAllData()) {
             currentAtNs = nowNs();
             wasCurrent = true;
         }
@@ -93,58 +93,62 @@ final class ServingChecks {
     }
 
     void checkStaleness() {
-        var following = role.masterLink();
+        var link = role.masterLink();
         setIf(
                 ServingState.STALE,
                 !role.isMaster()
                         && (!config.get().servesStaleData() || dataLoss.refusesReads())
-                        && (following == null || following.link() != FeedReceiver.Link.CONNECTED));
+                        && (link == null || link.link() != FeedReceiver.Link.CONNECTED));
     }
 
     private void checkReplicas() {
-        var now = config.get();
-        boolean areFew = now.replicasToWrite() > 0
-                && now.lagSecondsMax() > 0
-                && feeds.good(now.lagSecondsMax(), nowNs()) < now.replicasToWrite();
+        var settings = config.get();
+        boolean areFew = settings.replicasToWrite() > 0
+                && settings.lagSecondsMax() > 0
+                && replicas.countInSync(settings.lagSecondsMax(), nowNs()) < settings.replicasToWrite();
         setIf(ServingState.FEW_REPLICAS, role.isMaster() && (areFew || lacksReplicasWithRoom()));
     }
 
     /// In strict mode, a write that too few replicas can store would hold back all later replies, also those to reads.
     private boolean lacksReplicasWithRoom() {
-        var now = gates.strictConfig();
-        return now.needsDisk() && feeds.isAnyDiskFull() && feeds.nodesWithRoom() < now.replicas();
+        var settings = gates.strictConfig();
+        return settings.needsDisk() && replicas.isAnyDiskFull() && replicas.nodesWithRoom() < settings.replicas();
     }
 
     private void checkQuorum() {
-        var now = gates.strictConfig();
+        var settings = gates.strictConfig();
         long nowNs = nowNs();
-        boolean isSavedHere =
-                now.durability() == Durability.MEMORY || data.journal().file().hasFile();
-        boolean needsNone = !now.isStrict() || !role.isMaster();
-        var quorum = feeds.quorum();
-        if (needsNone || (isSavedHere && quorum.answeringReplicas(nowNs - SILENCE_NS_MAX, now) >= now.replicas())) {
+        boolean isSavedHere = settings.durability() == Durability.MEMORY
+                || data.journal().file().hasFile();
+        boolean needsNone = !settings.isStrict() || !role.isMaster();
+        var quorum = replicas.quorum();
+        if (needsNone
+                || (isSavedHere && quorum.answeringReplicas(nowNs - SILENCE_NS_MAX, settings) >= settings.replicas())) {
             connectedAtNs = nowNs;
         }
-        if (needsNone || (isSavedHere && quorum.answeringVoters(nowNs - SILENCE_NS_MAX, now) >= now.replicas())) {
+        if (needsNone
+                || (isSavedHere && quorum.answeringVoters(nowNs - SILENCE_NS_MAX, settings) >= settings.replicas())) {
             completeAtNs = nowNs;
         }
-        setIf(ServingState.NO_QUORUM, nowNs - connectedAtNs > LACK_NS_MAX || nowNs - completeAtNs > JOIN_NS_MAX);
+        setIf(
+                ServingState.NO_QUORUM,
+                nowNs - connectedAtNs > MISSING_REPLICAS_NS_MAX || nowNs - completeAtNs > JOIN_NS_MAX);
     }
 
-    private void setIf(int restriction, boolean wanted) {
+    private void setIf(int restriction, boolean isRestricted) {
         var state = data.state();
-        if (wanted && !state.is(restriction)) {
+        if (isRestricted && !state.is(restriction)) {
             state.restrict(restriction);
-        } else if (!wanted && state.is(restriction)) {
+        } else if (!isRestricted && state.is(restriction)) {
             state.lift(restriction);
         }
     }
 
     /// Number of replicas that have all data and have answered recently.
     int replicasInSync() {
-        var now = config.get();
-        int seconds = now.lagSecondsMax() > 0 ? now.lagSecondsMax() : LAG_SECONDS_MAX;
-        return feeds.good(seconds, nowNs());
+        var settings = config.get();
+        int seconds = settings.lagSecondsMax() > 0 ? settings.lagSecondsMax() : LAG_SECONDS_MAX;
+        return replicas.countInSync(seconds, nowNs());
     }
 
     /// Whether this node's data has been up to date at any time since the node started.
@@ -154,7 +158,7 @@ final class ServingChecks {
 
     /// The time since this node was last the master or linked to its master, or else since its start.
     long linkDownMs() {
-        return role.hasWholeData() ? 0 : Math.max(0, TimeUnit.NANOSECONDS.toMillis(nowNs() - currentAtNs));
+        return role.hasAllData() ? 0 : Math.max(0, TimeUnit.NANOSECONDS.toMillis(nowNs() - currentAtNs));
     }
 
     /// Whether this node's data was up to date within the last ten seconds.
@@ -170,7 +174,7 @@ final class ServingChecks {
         if (data.state().is(ServingState.NO_QUORUM)) {
             return "too_few_replicas";
         }
-        boolean lacksVoters = connectedAtNs - completeAtNs > LACK_NS_MAX;
+        boolean lacksVoters = connectedAtNs - completeAtNs > MISSING_REPLICAS_NS_MAX;
         return gates.agreement().isReached() && !lacksVoters ? "ok" : "waiting_for_sentinels";
     }
 }

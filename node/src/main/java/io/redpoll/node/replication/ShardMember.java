@@ -11,11 +11,11 @@ import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.journal.AofLoadResult;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.metrics.InfoSection;
+import io.redpoll.node.replication.psync.PsyncReplicas;
 import io.redpoll.node.replication.psync.RedisMasters;
-import io.redpoll.node.replication.psync.RespReplicas;
 import io.redpoll.node.replication.psync.SyncCommands;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.DataLossPolicy;
-import io.redpoll.node.replication.stream.Feeds;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.replication.stream.MasterLink;
 import io.redpoll.node.session.ReplyGate;
@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 /// - [SentinelRequests], [RoleChanges], [Failover] and [TakeOver] change the role. They ask [ShardRole], which
 ///   decides, and [RoleEffects] carries out its decision. All changes hold the monitor of [ShardRole].
 /// - [CurrentRole] and [StatusReporter] read the role without a lock, so event loops may use them.
-/// - [MasterLinks] has the link to this node's master, and [Feeds] has its replicas.
+/// - [MasterLinks] has the link to this node's master, and [ConnectedReplicas] has its replicas.
 /// - [ReplyGates] and [ReplicaWaits] keep clients waiting until their writes are safe.
 public final class ShardMember implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ShardMember.class.getName());
@@ -67,8 +67,8 @@ public final class ShardMember implements AutoCloseable {
     private final Supplier<ReplicationConfig> config;
     private final WatchingSentinels sentinels;
     private final MasterState masterState = new MasterState();
-    private final Feeds feeds = new Feeds();
-    private final RespReplicas respReplicas;
+    private final ConnectedReplicas replicas = new ConnectedReplicas();
+    private final PsyncReplicas psyncReplicas;
     private final ReplicaWaits waits;
     private final StandaloneRole standalone;
     private final ReplyGates gates;
@@ -76,7 +76,7 @@ public final class ShardMember implements AutoCloseable {
     private final CurrentRole currentRole;
     private final ServingChecks checks;
     private final RoleChanges changes;
-    private final FeedAdmission admission;
+    private final ReplicaAdmission admission;
     private final StatusReporter status;
     private final Failover failover;
     private final TakeOver takeOver;
@@ -108,11 +108,11 @@ public final class ShardMember implements AutoCloseable {
         BooleanSupplier isMonitored = () -> standalone.hasSentinels() || hasSentinels.getAsBoolean();
 
         // The replicas, and the clients that wait for them.
-        respReplicas = new RespReplicas(feeds, data, config, random);
-        waits = new ReplicaWaits(feeds, respReplicas, data);
-        gates = new ReplyGates(data, identity, feeds, sentinels, isMonitored);
-        feeds.onAcknowledgement(gates);
-        feeds.onAcknowledgement(waits);
+        psyncReplicas = new PsyncReplicas(replicas, data, config, random);
+        waits = new ReplicaWaits(replicas, psyncReplicas, data);
+        gates = new ReplyGates(data, identity, replicas, sentinels, isMonitored);
+        replicas.onAcknowledgement(gates);
+        replicas.onAcknowledgement(waits);
 
         // The link to the master.
         var lease = new Lease(data.time());
@@ -126,24 +126,24 @@ public final class ShardMember implements AutoCloseable {
                 tls,
                 disk,
                 random,
-                feeds,
+                replicas,
                 standalone::isMonitoredReplica,
                 this::replaceLink);
         links = new MasterLinks(data, identity, self, peers, config, redisMasters, lease, dataLoss);
-        data.journal().file().onDurable(position -> links.durableMoved());
+        data.journal().file().onDurable(position -> links.onDurable());
 
         // The role.
         var pause = new FailoverPause(state, data.pauses(), timer);
         var lostWrites = new LostWritesCheck(data, identity, pause);
         currentRole = new CurrentRole(masterState, links, standalone, data);
-        checks = new ServingChecks(currentRole, data, feeds, config, gates, dataLoss);
+        checks = new ServingChecks(currentRole, data, replicas, config, gates, dataLoss);
         var effects = new RoleEffects(
                 masterState,
                 identity,
                 self,
                 data,
-                feeds,
-                respReplicas,
+                replicas,
+                psyncReplicas,
                 waits,
                 gates,
                 pause,
@@ -156,12 +156,12 @@ public final class ShardMember implements AutoCloseable {
         var agreement = gates.agreement();
         var role = new ShardRole(effects, masterState, identity, self, data.journal(), state, agreement, lease, random);
         var assignment = new ShardAssignment(role, effects);
-        feeds.quorum().voters(nodeId -> assignment.isVoter(state.slots(), nodeId) && agreement.isCounted(nodeId));
+        replicas.quorum().voters(nodeId -> assignment.isVoter(state.slots(), nodeId) && agreement.isCounted(nodeId));
 
         // What changes the role.
         changes = new RoleChanges(
                 role, assignment, effects, identity, data, links, standalone, gates, lostWrites, hasSentinels);
-        admission = new FeedAdmission(role, changes, currentRole, identity, self, data, feeds, hasSentinels);
+        admission = new ReplicaAdmission(role, changes, currentRole, identity, self, data, replicas, hasSentinels);
         status = new StatusReporter(
                 identity,
                 address,
@@ -174,8 +174,8 @@ public final class ShardMember implements AutoCloseable {
                 checks,
                 lostWrites,
                 admission);
-        var handOver = new HandOver(data, feeds, gates.strictGate(), pause);
-        failover = new Failover(role, identity, self, data, feeds, links, gates.strictGate(), handOver, peers);
+        var handOver = new HandOver(data, replicas, gates.strictGate(), pause);
+        failover = new Failover(role, identity, self, data, replicas, links, gates.strictGate(), handOver, peers);
         takeOver = new TakeOver(role, currentRole, data, hasSentinels);
         requests = new SentinelRequests(role, changes, identity, data, gates, lease, status, handOver, failover);
     }
@@ -194,9 +194,9 @@ public final class ShardMember implements AutoCloseable {
             @Nullable ControlLink control,
             Function<String, @Nullable String> deleteOldCopies) {
         return List.of(
-                new SyncCommands(respReplicas, data, masterState, currentRole::hasWholeData),
+                new SyncCommands(psyncReplicas, data, masterState, currentRole::hasAllData),
                 new ResetCommands(changes, masterState, data, control, deleteOldCopies),
-                new ReplicationCommands(currentRole, changes, failover, data, feeds, waits, sentinels, onReplicaOf));
+                new ReplicationCommands(currentRole, changes, failover, data, replicas, waits, sentinels, onReplicaOf));
     }
 
     /// Creates the gRPC services for sentinels and for replicas.
@@ -208,18 +208,18 @@ public final class ShardMember implements AutoCloseable {
             Consumer<ClusterMap> maps, @Nullable SlotOwnership slots, @Nullable ControlLink control) {
         return List.of(
                 new ShardService(requests, takeOver, status, data.state(), maps, sentinels, slots, control),
-                new ReplicationGrpcService(admission, feeds, config, data.time()));
+                new ReplicationGrpcService(admission, replicas, config, data.time()));
     }
 
     /// Creates the section `# Replication` of INFO.
     public InfoSection infoSection(Supplier<JournalConfig> journalConfig) {
         return new ReplicationSection(
-                currentRole, identity, data, feeds, failover, checks, gates.strictGate(), config, journalConfig);
+                currentRole, identity, data, replicas, failover, checks, gates.strictGate(), config, journalConfig);
     }
 
     /// Creates the way on which published messages reach the clients of replicas outside a cluster.
     public ReplicaBroadcast broadcast() {
-        return new ReplicaBroadcast(feeds, respReplicas);
+        return new ReplicaBroadcast(replicas, psyncReplicas);
     }
 
     /// Decides when replies may be sent to clients.
@@ -247,8 +247,8 @@ public final class ShardMember implements AutoCloseable {
     }
 
     /// Sets whether this node acknowledges writes only while it has a write lease.
-    public void requireLease(boolean is) {
-        gates.writeLease().enable(is);
+    public void requireLease(boolean isRequired) {
+        gates.writeLease().enable(isRequired);
     }
 
     /// Applies the settings of strict mode.
@@ -258,7 +258,7 @@ public final class ShardMember implements AutoCloseable {
 
     /// Refuses writes if too few replicas keep up, and stale reads if the master is lost, according to the current
     /// configuration. A master that is still loading has no role yet, so it leaves that to its first [#tick].
-    public void reassess() {
+    public void applyServingLimits() {
         if (!standalone.isStartingAsMaster()) {
             checks.apply();
         }
@@ -286,7 +286,7 @@ public final class ShardMember implements AutoCloseable {
     public void tick() {
         try {
             gates.leaseGate().tick();
-            respReplicas.tick(currentRole.upstream() != null);
+            psyncReplicas.tick(currentRole.upstream() != null);
             checks.run();
             changes.tick();
         } catch (IOException | RuntimeException e) {
@@ -311,7 +311,7 @@ public final class ShardMember implements AutoCloseable {
     /// Whether clients get current data here, at most ten seconds old: on the master, and on a replica that is or
     /// was recently connected to it.
     public boolean isCurrent() {
-        return currentRole.hasWholeData() || (links.isCaughtUp() && checks.wasCurrentLately());
+        return currentRole.hasAllData() || (links.isCaughtUp() && checks.wasCurrentLately());
     }
 
     /// Whether the journal up to a position would survive a crash of this node: see [ReplyGates#isSafe(long)].
@@ -338,8 +338,8 @@ public final class ShardMember implements AutoCloseable {
         return config.get().replicasToWrite();
     }
 
-    public Feeds feeds() {
-        return feeds;
+    public ConnectedReplicas replicas() {
+        return replicas;
     }
 
     public LocalData data() {
@@ -378,8 +378,8 @@ public final class ShardMember implements AutoCloseable {
     @Override
     public void close() {
         changes.close();
-        feeds.endAll("the node stops");
-        respReplicas.close();
+        replicas.endAll("the node stops");
+        psyncReplicas.close();
         links.close();
     }
 }

@@ -13,7 +13,7 @@ import java.util.logging.Logger;
 /// Safe for any thread.
 public final class ShutdownCatchUp {
     private static final Logger LOG = Logger.getLogger(ShutdownCatchUp.class.getName());
-    private static final long LOOK_MS = 10;
+    private static final long POLL_MS = 10;
 
     private final ShardMember member;
     private final Pauses pauses;
@@ -36,8 +36,8 @@ public final class ShutdownCatchUp {
         if (timeoutSeconds.getAsInt() == 0 || !isAnyLagging()) {
             return true;
         }
-        long deadline = member.data().time().nowNs() + TimeUnit.SECONDS.toNanos(timeoutSeconds.getAsInt());
-        var paused = pause().thenRun(() -> member.feeds()
+        long deadlineNs = member.data().time().nowNs() + TimeUnit.SECONDS.toNanos(timeoutSeconds.getAsInt());
+        var paused = pause().thenRun(() -> member.replicas()
                 .quorum()
                 .askForAcknowledgements(member.data().time().nowNs()));
         LOG.log(Level.INFO, "Waiting for replicas before shutting down.");
@@ -45,8 +45,8 @@ public final class ShutdownCatchUp {
         try {
             while (!aborted
                     && (!paused.isDone() || isAnyLagging())
-                    && member.data().time().nowNs() - deadline < 0) {
-                wait(LOOK_MS);
+                    && member.data().time().nowNs() - deadlineNs < 0) {
+                wait(POLL_MS);
             }
         } finally {
             waiting = false;
@@ -87,24 +87,24 @@ public final class ShutdownCatchUp {
     private boolean isAnyLagging() {
         long end = member.data().journal().end();
         return member.isMaster()
-                && member.feeds().all().stream().anyMatch(feed -> feed.isOnline() && feed.received() < end);
+                && member.replicas().all().stream().anyMatch(replica -> replica.isOnline() && replica.received() < end);
     }
 
     private void logLag() {
         long end = member.data().journal().end();
         int inSync = 0;
-        var feeds = member.feeds().all();
-        for (var feed : feeds) {
-            if (feed.received() >= end) {
+        var replicas = member.replicas().all();
+        for (var replica : replicas) {
+            if (replica.received() >= end) {
                 inSync++;
                 continue;
             }
             LOG.log(Level.WARNING, "Lagging replica {0} reported offset {1} behind master.", new Object[] {
-                feed.host() + ":" + feed.port(), Long.toString(end - feed.received())
+                replica.host() + ":" + replica.port(), Long.toString(end - replica.received())
             });
         }
         LOG.log(Level.INFO, "{0} of {1} replicas are in sync when shutting down.", new Object[] {
-            Integer.toString(inSync), Integer.toString(feeds.size())
+            Integer.toString(inSync), Integer.toString(replicas.size())
         });
     }
 }

@@ -24,7 +24,7 @@ public final class ShutdownFailover {
     private static final Logger LOG = Logger.getLogger(ShutdownFailover.class.getName());
     private static final long ANSWER_SECONDS = 5;
     private static final long RETRY_MS = 500;
-    private static final long LOOK_MS = 10;
+    private static final long POLL_MS = 10;
 
     /// How long after an election the replicas may need to connect.
     private static final long CONNECT_NS = TimeUnit.SECONDS.toNanos(2);
@@ -116,7 +116,7 @@ public final class ShutdownFailover {
             LOG.log(Level.INFO, "Waiting for a replica to connect before shutting down.");
         }
         while (!aborted && isReplicaExpected(deadlineNs)) {
-            wait(LOOK_MS);
+            wait(POLL_MS);
         }
         return !aborted;
     }
@@ -124,13 +124,13 @@ public final class ShutdownFailover {
     private boolean isReplicaExpected(long deadlineNs) {
         return nowNs() - deadlineNs < 0
                 && member.requests().wasElectedWithin(CONNECT_NS)
-                && !member.feeds().isAnyNodeOnline()
+                && !member.replicas().isAnyNodeOnline()
                 && (control == null ? !sentinels.isEmpty() : hasReplicas());
     }
 
     private boolean hasReplicas() {
         if (control == null) {
-            return member.feeds().isAnyNodeOnline() && !sentinels.isEmpty();
+            return member.replicas().isAnyNodeOnline() && !sentinels.isEmpty();
         }
         var slots = member.data().state().slots();
         var shard = slots.shardOfNode(slots.self());
@@ -164,9 +164,9 @@ public final class ShutdownFailover {
         while (!aborted
                 && nowNs() - deadlineNs < 0
                 && member.isMaster()
-                && member.feeds().isAnyNodeOnline()) {
+                && member.replicas().isAnyNodeOnline()) {
             wait(RETRY_MS);
-            if (member.feeds().isAnyNodeAt(position)) {
+            if (member.replicas().isAnyNodeAt(position)) {
                 return !aborted;
             }
         }

@@ -183,16 +183,16 @@ final class StandaloneRole {
 
     /// Whether sentinels have watched this node, even if they do not reach it now. Any thread may ask.
     boolean hasSentinels() {
-        var now = last;
-        return now != null && now.hasSentinels();
+        var saved = last;
+        return saved != null && saved.hasSentinels();
     }
 
     /// Whether sentinels watch this node, and another node of its shard has written its last epoch. Any thread may ask.
     boolean isMonitoredReplica() {
-        var now = last;
-        return now != null
-                && now.hasSentinels()
-                && now.masterEpoch() != data.journal().epochs().epoch()
+        var saved = last;
+        return saved != null
+                && saved.hasSentinels()
+                && saved.masterEpoch() != data.journal().epochs().epoch()
                 && !identity.hasAppointedItself();
     }
 
@@ -206,10 +206,11 @@ final class StandaloneRole {
     }
 
     /// Remembers whether sentinels watch this node.
-    synchronized void rememberSentinels(boolean are) throws IOException {
-        var now = last;
-        if (now != null && now.hasSentinels() != are) {
-            save(new LastRole(now.masterEpoch(), now.following(), now.configured(), now.rewritten(), are));
+    synchronized void rememberSentinels(boolean isMonitored) throws IOException {
+        var saved = last;
+        if (saved != null && saved.hasSentinels() != isMonitored) {
+            save(new LastRole(
+                    saved.masterEpoch(), saved.following(), saved.configured(), saved.rewritten(), isMonitored));
         }
     }
 
@@ -222,9 +223,9 @@ final class StandaloneRole {
         if (!isOverridden && !hasSentinels()) {
             configured = rewritten;
         }
-        var now = last;
-        if (now != null) {
-            save(new LastRole(now.masterEpoch(), now.following(), configured, rewritten, now.hasSentinels()));
+        var saved = last;
+        if (saved != null) {
+            save(new LastRole(saved.masterEpoch(), saved.following(), configured, rewritten, saved.hasSentinels()));
         }
     }
 

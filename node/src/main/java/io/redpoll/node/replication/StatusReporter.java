@@ -22,7 +22,7 @@ final class StatusReporter {
     private final ReplyGates gates;
     private final ServingChecks checks;
     private final LostWritesCheck lostWrites;
-    private final FeedAdmission admission;
+    private final ReplicaAdmission admission;
 
     StatusReporter(
             NodeIdentity identity,
@@ -35,7 +35,7 @@ final class StatusReporter {
             ReplyGates gates,
             ServingChecks checks,
             LostWritesCheck lostWrites,
-            FeedAdmission admission) {
+            ReplicaAdmission admission) {
         this.identity = identity;
         this.self = self;
         this.data = data;
@@ -70,7 +70,7 @@ final class StatusReporter {
     /// The status without the number of keys, which takes longer to count.
     private StatusReply.Builder status() {
         boolean isMaster = masterState.isMaster();
-        var following = currentRole.masterLink();
+        var link = currentRole.masterLink();
         var directives = config.get();
         var agreement = gates.agreement();
         return StatusReply.newBuilder()
@@ -83,10 +83,7 @@ final class StatusReporter {
                 .setPromisedEpoch(identity.promisedEpoch())
                 .setPosition(data.position())
                 .setDurableOffset(data.journal().file().durable())
-                .setMasterId(
-                        following == null
-                                ? ownIdIfLastMaster()
-                                : following.master().id())
+                .setMasterId(link == null ? ownIdIfLastMaster() : link.master().id())
                 .setHost(self.host())
                 .setPort(self.port())
                 .setPeerPort(self.peerPort())
@@ -94,15 +91,14 @@ final class StatusReporter {
                 .setNewerReplica(lostWrites.newerReplica())
                 .setInFullSync(effects.isInFullSync())
                 .setClusterEnabled(data.state().isClusterEnabled())
-                .setLinkUp(following != null && following.link() == FeedReceiver.Link.CONNECTED)
+                .setLinkUp(link != null && link.link() == FeedReceiver.Link.CONNECTED)
                 .setStrictReplicas(isMaster ? agreement.replicas() : 0)
                 .setStrictWaiting(isMaster && !agreement.isReached())
                 .setVotersVersion(agreement.version())
                 .setLeaseMs(gates.writeLease().durationMs())
                 .setValidityFactor(directives.validityFactor())
-                .setMissedMaster(!checks.wasCurrent()
-                        && !currentRole.hasWholeData()
-                        && (following == null || !following.hasMasterData()));
+                .setMissedMaster(
+                        !checks.wasCurrent() && !currentRole.hasAllData() && (link == null || !link.hasMasterData()));
     }
 
     /// Returns this node's id if it [waits for an election][CurrentRole#awaitsElection()], and has promised no

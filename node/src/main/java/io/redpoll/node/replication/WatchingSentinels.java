@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// them; without a cluster, a node knows them only from these requests. Safe for any thread.
 public final class WatchingSentinels {
 
-    private static final long FRESH_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long SILENCE_NS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     /// The maximum number of sentinels to remember. No real setup has more, so further ones would be an attack.
     private static final int COUNT_MAX = 64;
@@ -37,7 +37,7 @@ public final class WatchingSentinels {
         private @Nullable StreamObserver<StatusReply> replies;
 
         /// Completed with the outcome of the hand-over that this sentinel was asked for.
-        private volatile CompletableFuture<HandOverReply> outcome = CompletableFuture.completedFuture(gone());
+        private volatile CompletableFuture<HandOverReply> outcome = CompletableFuture.completedFuture(notConnected());
 
         Stream(StreamObserver<StatusReply> replies) {
             this.replies = replies;
@@ -55,11 +55,11 @@ public final class WatchingSentinels {
 
         synchronized void end() {
             replies = null;
-            outcome.complete(gone());
+            outcome.complete(notConnected());
         }
 
         private synchronized CompletableFuture<HandOverReply> askForHandOver() {
-            outcome = replies == null ? CompletableFuture.completedFuture(gone()) : new CompletableFuture<>();
+            outcome = replies == null ? CompletableFuture.completedFuture(notConnected()) : new CompletableFuture<>();
             send(StatusReply.newBuilder().setAsksForHandOver(true).build());
             return outcome;
         }
@@ -87,13 +87,13 @@ public final class WatchingSentinels {
         var request = StatusReply.newBuilder()
                 .setAsksForLease(LeaseRequest.newBuilder().setFromNs(fromNs))
                 .build();
-        fresh().forEach(stream -> stream.send(request));
+        activeStreams().forEach(stream -> stream.send(request));
     }
 
     /// The streams of the sentinels, the most recently heard first.
-    private List<Stream> fresh() {
+    private List<Stream> activeStreams() {
         long now = clock.nowNs();
-        sentinels.values().removeIf(heard -> now - heard.atNs() > FRESH_NS);
+        sentinels.values().removeIf(heard -> now - heard.atNs() > SILENCE_NS_MAX);
         return sentinels.values().stream()
                 .sorted(Comparator.comparingLong(heard -> now - heard.atNs()))
                 .map(Heard::stream)
@@ -101,7 +101,7 @@ public final class WatchingSentinels {
     }
 
     public boolean isEmpty() {
-        return fresh().isEmpty();
+        return activeStreams().isEmpty();
     }
 
     /// Asks one sentinel after the other to replace this master, until one has done it or refused.
@@ -109,8 +109,8 @@ public final class WatchingSentinels {
     /// @throws TimeoutException if a sentinel has not answered in this time
     HandOverReply handOver(long time, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
         long deadlineNs = clock.nowNs() + unit.toNanos(time);
-        var reply = gone();
-        for (var stream : fresh()) {
+        var reply = notConnected();
+        for (var stream : activeStreams()) {
             reply = stream.askForHandOver().get(deadlineNs - clock.nowNs(), TimeUnit.NANOSECONDS);
             if (!reply.getNotLeading()) {
                 break;
@@ -124,7 +124,7 @@ public final class WatchingSentinels {
         sentinels.values().forEach(heard -> heard.stream().outcome.complete(outcome));
     }
 
-    private static HandOverReply gone() {
+    private static HandOverReply notConnected() {
         return HandOverReply.newBuilder()
                 .setNotLeading(true)
                 .setReason("no sentinel is connected to this node")

@@ -155,7 +155,7 @@ public final class Feed implements Quorum.Member {
         if (reader == null) {
             return -1;
         }
-        progress.goesOnFrom(common);
+        progress.resumedAt(common);
         if (common < hello.getOffset()) {
             end("the replica must save and remove what it has after " + common);
         }

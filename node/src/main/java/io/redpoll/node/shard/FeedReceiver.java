@@ -35,7 +35,7 @@ public final class FeedReceiver {
 
     /// The retry delay if the next attempt will probably fail, too, and costs the master a snapshot or a
     /// handshake.
-    private static final long OBJECTION_RETRY_MS = 1000;
+    private static final long REFUSAL_RETRY_MS = 1000;
 
     /// The retry delay after a disk error. It is long because each attempt may cost the master a snapshot, and a
     /// full disk rarely has room again soon.
@@ -112,7 +112,7 @@ public final class FeedReceiver {
         /// @param more whether the next part continues these commands
         void add(ByteString commands, boolean more) throws IOException;
 
-        /// Replaces the data and resets the journal. Returns false if the replica was stopped first.
+        /// Replaces the data and resets the journal. Returns false if the receiver was stopped first.
         boolean replace() throws IOException, InterruptedException;
 
         @Override
@@ -165,11 +165,11 @@ public final class FeedReceiver {
 
     private @Nullable Resynchronization resynchronization;
     private String masterShardId = "";
-    private boolean wantsEverything;
+    private boolean needsFullSync;
     private boolean isAckScheduled;
     private long masterSentAtNs;
     private long retryMs = RETRY_MS_MIN;
-    private long fullRetryMs = OBJECTION_RETRY_MS;
+    private long fullRetryMs = REFUSAL_RETRY_MS;
 
     /// @param lease renewed whenever the master asks for it
     /// @param caughtUp whether the data here is complete, though possibly old
@@ -195,7 +195,7 @@ public final class FeedReceiver {
         this.named = master;
         this.master = master;
         this.caughtUp = caughtUp;
-        this.wantsEverything = node.lacksWrite();
+        this.needsFullSync = node.lacksWrite();
         this.heardAtNs = clock.nowNs();
         this.downSinceNs = heardAtNs;
     }
@@ -288,7 +288,7 @@ public final class FeedReceiver {
         if (!mayReplace()) {
             hello.setShardId(identity.shardId()).setPromisedEpoch(identity.promisedEpoch());
         }
-        if (!wantsEverything) {
+        if (!needsFullSync) {
             hello.addAllHistory(EpochTables.toWire(journal.epochs())).setOffset(journal.end());
         }
         return hello.setHasKeys(hello.getHistoryCount() == 0 && node.keys() > 0).build();
@@ -337,7 +337,7 @@ public final class FeedReceiver {
 
     /// Like [#retry(String)], for a failure that will probably be repeated.
     public void retryLater(String reason) {
-        retryMs = OBJECTION_RETRY_MS;
+        retryMs = REFUSAL_RETRY_MS;
         retry(reason);
     }
 
@@ -370,7 +370,7 @@ public final class FeedReceiver {
                 case MESSAGE_NOT_SET -> {}
             }
         } catch (IllegalArgumentException outOfPlace) {
-            wantsEverything |= message.hasFrames(); // the journal may have a record that the master lacks
+            needsFullSync |= message.hasFrames(); // the journal may have a record that the master lacks
             retry("its journal does not continue at the end of the one here: " + outOfPlace.getMessage());
         } catch (IllegalStateException unusable) {
             cannotApply(unusable);
@@ -391,7 +391,7 @@ public final class FeedReceiver {
         if (node.lacksWrite()) {
             caughtUp = false;
         }
-        wantsEverything = true;
+        needsFullSync = true;
         retryMs = fullRetryMs;
         fullRetryMs = Math.min(2 * fullRetryMs, FULL_RETRY_MS_MAX);
         reconnect();
@@ -418,8 +418,8 @@ public final class FeedReceiver {
             return;
         }
         var history = EpochTables.fromWire(welcome.getHistoryList());
-        if (!wantsEverything && isCommonHistoryOfAnotherShard(welcome)) {
-            wantsEverything = true;
+        if (!needsFullSync && isCommonHistoryOfAnotherShard(welcome)) {
+            needsFullSync = true;
             reconnect();
             return;
         }
@@ -438,7 +438,7 @@ public final class FeedReceiver {
         }
         var loss = mayReplace() ? null : check.dataLoss(welcome, history);
         if (loss != null && node.allowsReplacement(master, loss)) {
-            wantsEverything = true;
+            needsFullSync = true;
             reconnectToReplaceData();
             return;
         }
@@ -503,8 +503,8 @@ public final class FeedReceiver {
     }
 
     private void rollBack(Welcome welcome) throws IOException, InterruptedException {
-        if (!new Rollback(node, journal, master).run(welcome.getCommonOffset(), welcome.getFull(), wantsEverything)) {
-            wantsEverything = !welcome.getFull();
+        if (!new Rollback(node, journal, master).run(welcome.getCommonOffset(), welcome.getFull(), needsFullSync)) {
+            needsFullSync = !welcome.getFull();
             caughtUp = caughtUp && !node.lacksWrite();
         }
     }
@@ -521,7 +521,7 @@ public final class FeedReceiver {
         if (chunk.getLast() && running.replace()) {
             resynchronization = null;
             running.close();
-            wantsEverything = false;
+            needsFullSync = false;
             LOG.log(
                     Level.INFO,
                     "MASTER <-> REPLICA sync: full resynchronization complete, {0} keys as of position {1}",
@@ -541,7 +541,7 @@ public final class FeedReceiver {
         caughtUp = true;
         lastWarning = "";
         retryMs = RETRY_MS_MIN;
-        fullRetryMs = OBJECTION_RETRY_MS;
+        fullRetryMs = REFUSAL_RETRY_MS;
         node.linked();
         journal.activate();
         acknowledge();

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// has saved its data.
 public final class MasterCheck {
     /// The reason given when a node refuses to follow its own replica.
-    public static final String CIRCLE =
+    public static final String REPLICATION_CYCLE =
             "it is a replica of this node, so neither of the two has a master. Send REPLICAOF NO ONE to the one that should be the master";
 
     private static final int CHAIN_LENGTH_MAX = 256;
@@ -70,7 +70,7 @@ public final class MasterCheck {
             return "it is this node";
         }
         if (welcome.getUpstreamList().contains(identity.nodeId())) {
-            return CIRCLE;
+            return REPLICATION_CYCLE;
         }
         if (mayReplace) {
             return null;

@@ -150,7 +150,7 @@ public final class Quorum {
         return members.isEmpty();
     }
 
-    void strict(boolean is) {
-        isStrict = is;
+    void strict(boolean isEnabled) {
+        isStrict = isEnabled;
     }
 }

@@ -64,7 +64,7 @@ public final class ReplicaProgress {
     }
 
     /// Called when the replica continues from a position that both journals have.
-    public void goesOnFrom(long position) {
+    public void resumedAt(long position) {
         received = position;
     }
 

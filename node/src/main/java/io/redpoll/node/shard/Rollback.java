@@ -13,15 +13,15 @@ record Rollback(FeedReceiver.Node node, Journal journal, Master master) {
     /// Removes the writes after a position.
     ///
     /// @param common the position up to which both journals are the same
-    /// @param everything whether a full resynchronization follows, which replaces the rest
+    /// @param isFullSync whether a full resynchronization follows, which replaces the rest
     /// @param isUnusable whether the data here is already known to need a full resynchronization
     /// @return false if the writes are still in the data, and no file keeps them
-    boolean run(long common, boolean everything, boolean isUnusable) throws IOException, InterruptedException {
+    boolean run(long common, boolean isFullSync, boolean isUnusable) throws IOException, InterruptedException {
         long end = journal.end();
-        if (common >= end || journal.epochs().starts().isEmpty() || (everything && node.keys() == 0)) {
+        if (common >= end || journal.epochs().starts().isEmpty() || (isFullSync && node.keys() == 0)) {
             return true;
         }
-        if (everything && common == 0) {
+        if (isFullSync && common == 0) {
             LOG.log(
                     Level.WARNING,
                     "This node has no replication history in common with {0}: a full resynchronization replaces its data",

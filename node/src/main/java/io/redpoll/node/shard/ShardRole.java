@@ -57,7 +57,7 @@ public final class ShardRole {
         /// Whether the data here is a complete state of the shard, even if it is old, and stays available.
         boolean isCaughtUp();
 
-        void caughtUp(boolean is);
+        void caughtUp(boolean isCaughtUp);
 
         /// Holds back the commands of clients, because the master is unknown.
         void holdCommands();

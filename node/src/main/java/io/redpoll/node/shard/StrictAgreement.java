@@ -55,8 +55,8 @@ public final class StrictAgreement {
 
     /// The configured `k`; 0 if replies do not wait for replicas.
     public int replicas() {
-        var now = config;
-        return now.isStrict() ? now.replicas() : 0;
+        var settings = config;
+        return settings.isStrict() ? settings.replicas() : 0;
     }
 
     /// The version of the voters that this master obeys.

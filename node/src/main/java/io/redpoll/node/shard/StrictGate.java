@@ -41,7 +41,7 @@ public final class StrictGate implements ReplyGate {
 
     private final Journal journal;
     private final Quorum quorum;
-    private final JournalGate local;
+    private final JournalGate journalGate;
     private final StrictAgreement agreement;
     private final ServingState state;
     private final MonotonicClock clock;
@@ -55,13 +55,13 @@ public final class StrictGate implements ReplyGate {
     public StrictGate(
             Journal journal,
             Quorum quorum,
-            JournalGate local,
+            JournalGate journalGate,
             StrictAgreement agreement,
             ServingState state,
             MonotonicClock clock) {
         this.journal = journal;
         this.quorum = quorum;
-        this.local = local;
+        this.journalGate = journalGate;
         this.agreement = agreement;
         this.state = state;
         this.clock = clock;
@@ -84,7 +84,7 @@ public final class StrictGate implements ReplyGate {
 
     /// Whether there are replicas, and replies outside of strict mode wait neither for them nor for the disk.
     boolean repliesBeforeReplication() {
-        return !quorum.isEmpty() && !local.isHolding();
+        return !quorum.isEmpty() && !journalGate.isHolding();
     }
 
     public StrictConfig config() {
@@ -93,67 +93,70 @@ public final class StrictGate implements ReplyGate {
 
     @Override
     public @Nullable Condition condition(Session session) {
-        long seenIn = session.dependencies().takeDataSeen();
+        long readInPeriod = session.dependencies().takeDataSeen();
         boolean hasMessages = session.dependencies().takeMessagesSeen();
         boolean isStrict = session.dependencies().takeStrict();
-        var now = config;
-        if (!now.isStrict() || !isStrict) {
-            return local.condition(session);
+        var settings = config;
+        if (!settings.isStrict() || !isStrict) {
+            return journalGate.condition(session);
         }
-        if (seenIn == ReplyDependencies.NOTHING_SEEN) {
+        if (readInPeriod == ReplyDependencies.NOTHING_SEEN) {
             long masterPeriod = state.masterPeriod();
-            return hasMessages && masterPeriod != 0 ? condition(now, masterPeriod) : null;
+            return hasMessages && masterPeriod != 0 ? condition(settings, masterPeriod) : null;
         }
-        return conditionOfData(seenIn);
+        return conditionOfData(readInPeriod);
     }
 
     /// The condition that a reply which depends on data must wait for in strict mode.
     ///
-    /// @param seenIn the number of this node's period as master in which the data was read; 0 if it was not the
-    ///     master
-    public @Nullable Condition conditionOfData(long seenIn) {
-        if (seenIn == 0) {
-            return local.condition(); // this node is a replica
+    /// @param readInPeriod the number of this node's period as master in which the data was read; 0 if it was not
+    ///     the master
+    public @Nullable Condition conditionOfData(long readInPeriod) {
+        if (readInPeriod == 0) {
+            return journalGate.condition(); // this node is a replica
         }
-        return seenIn == state.masterPeriod() ? condition(config, seenIn) : LOST;
+        return readInPeriod == state.masterPeriod() ? condition(config, readInPeriod) : LOST;
     }
 
-    private @Nullable Condition condition(StrictConfig now, long masterPeriod) {
+    private @Nullable Condition condition(StrictConfig settings, long masterPeriod) {
         long madeAtNs = clock.nowNs();
         long position = journal.end();
         boolean isSafe = isSafe(position, madeAtNs);
-        if (!isSafe || !quorum.isConfirmed(madeAtNs - LEASE_NS / 2, now.replicas())) {
+        if (!isSafe || !quorum.isConfirmed(madeAtNs - LEASE_NS / 2, settings.replicas())) {
             quorum.confirm(madeAtNs);
         }
         return isSafe ? null : held.reply(masterPeriod, position, madeAtNs);
     }
 
     private boolean isSafe(long position, long madeAtNs) {
-        var now = config;
-        return now.isStrict()
-                ? agreement.isEnough(now.replicas()) && isReplicated(position, now) && isConfirmed(madeAtNs, now)
-                : local.isSafe(position);
+        var settings = config;
+        return settings.isStrict()
+                ? agreement.isEnough(settings.replicas())
+                        && isReplicated(position, settings)
+                        && isConfirmed(madeAtNs, settings)
+                : journalGate.isSafe(position);
     }
 
-    private boolean isReplicated(long position, StrictConfig now) {
-        boolean isHere = now.durability() == Durability.MEMORY
+    private boolean isReplicated(long position, StrictConfig settings) {
+        boolean isStoredLocally = settings.durability() == Durability.MEMORY
                 || (journal.file().hasFile() && position <= journal.file().durable());
-        return isHere && quorum.holders(position, now.durability()) >= now.replicas();
+        return isStoredLocally && quorum.holders(position, settings.durability()) >= settings.replicas();
     }
 
-    private boolean isConfirmed(long madeAtNs, StrictConfig now) {
-        return quorum.isConfirmed(madeAtNs, now.replicas()) || (now.reads() == Reads.LEASE && hasLease(now));
+    private boolean isConfirmed(long madeAtNs, StrictConfig settings) {
+        return quorum.isConfirmed(madeAtNs, settings.replicas())
+                || (settings.reads() == Reads.LEASE && hasLease(settings));
     }
 
-    private boolean hasLease(StrictConfig now) {
+    private boolean hasLease(StrictConfig settings) {
         long sinceNs = clock.nowNs() - LEASE_NS;
-        return quorum.isConfirmed(sinceNs - leasesSinceNs > 0 ? sinceNs : leasesSinceNs, now.replicas());
+        return quorum.isConfirmed(sinceNs - leasesSinceNs > 0 ? sinceNs : leasesSinceNs, settings.replicas());
     }
 
     /// Whether all writes up to a position are as safe as the mode requires.
     public boolean isSafe(long position) {
-        var now = config;
-        return now.isStrict() ? isReplicated(position, now) : local.isSafe(position);
+        var settings = config;
+        return settings.isStrict() ? isReplicated(position, settings) : journalGate.isSafe(position);
     }
 
     /// Called when more of the journal is on disk, or when a replica has answered.
@@ -177,7 +180,7 @@ public final class StrictGate implements ReplyGate {
     public void steppedDown(long masterPeriod, boolean isReplicated) {
         held.loseAll(masterPeriod);
         if (!config.isStrict() && !isReplicated) {
-            local.loseAll();
+            journalGate.loseAll();
         }
     }
 }

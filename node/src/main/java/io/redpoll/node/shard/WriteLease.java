@@ -148,9 +148,9 @@ public final class WriteLease {
 
     /// Sets whether replies need the lease.
     ///
-    /// @param is false for `cluster-node-timeout 0`: the master then accepts writes that may be lost
-    public synchronized void enable(boolean is) {
-        isEnabled = is;
+    /// @param isRequired false for `cluster-node-timeout 0`: the master then accepts writes that may be lost
+    public synchronized void enable(boolean isRequired) {
+        isEnabled = isRequired;
         update();
     }
 

@@ -36,7 +36,7 @@ class BackupSendingTest {
 
     /// The test's clock advances by a minute each time it is read.
     @Test
-    void toolHearsOfTheNodeWhileTheFileIsWritten() throws Exception {
+    void toolGetsHeartbeatsWhileTheFileIsWritten() throws Exception {
         var minutes = new AtomicLong();
         var replies = new Replies();
         try (var node = new TestNode(directory, Ports.take())) {

@@ -42,12 +42,12 @@ class BusServiceTest {
     }
 
     @Test
-    void messageForReplicasDoesNotKeepWhatTheMasterSent() {
+    void forwardedMessageDoesNotRetainTheMastersBuffer() {
         var encoded = new byte[1 << 20];
         var received = Publication.newBuilder().setPayload(UnsafeByteOperations.unsafeWrap(encoded, 0, 1));
         var passed = new ArrayList<Publication>();
 
-        BusService.takeOfMaster(new Channels(), received.build(), passed::add);
+        BusService.deliverFromMaster(new Channels(), received.build(), passed::add);
 
         encoded[0] = 1;
         assertEquals(ByteString.copyFrom(new byte[1]), passed.getFirst().getPayload());

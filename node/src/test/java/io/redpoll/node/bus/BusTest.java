@@ -124,7 +124,7 @@ class BusTest {
     }
 
     @Test
-    void whatIsPublishedOnAnyNodeReachesTheListenersOfAll() throws IOException {
+    void messageReachesSubscribersOnAllNodes() throws IOException {
         var listeners = new ArrayList<RespClient>();
         for (int i = 0; i < ports.length; i++) {
             listeners.add(listener(i, "SUBSCRIBE news", "[$subscribe, $news, :1]"));
@@ -157,7 +157,7 @@ class BusTest {
 
     /// `{k}` is in slot 7629, which belongs to the first shard.
     @Test
-    void whatIsPublishedInAShardStaysThere() throws IOException {
+    void shardMessageStaysInItsShard() throws IOException {
         var inShard = listener(REPLICA, "SSUBSCRIBE {k}", "[$ssubscribe, ${k}, :1]");
         var elsewhere = listener(OTHER, "SUBSCRIBE {k}", "[$subscribe, ${k}, :1]");
         assertEquals("-MOVED 7629 127.0.0.1:" + ports[MASTER], peer(OTHER).ask("SPUBLISH {k} lost"));
@@ -179,7 +179,7 @@ class BusTest {
     }
 
     @Test
-    void aDeadNodeStallsNobodyAndHearsAgainWhenItIsBack() throws IOException {
+    void deadNodeBlocksNoPublisherAndGetsMessagesAfterItsRestart() throws IOException {
         var listener = listener(REPLICA, "SUBSCRIBE news", "[$subscribe, $news, :1]");
         nodes.remove(OTHER).close();
         var publisher = peer(MASTER);

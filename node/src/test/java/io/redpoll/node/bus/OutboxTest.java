@@ -23,7 +23,7 @@ class OutboxTest {
     }
 
     @Test
-    void whatFindsNoRoomIsDroppedAndCounted() {
+    void messageThatDoesNotFitIsDroppedAndCounted() {
         var half = of(Publications.WAITING_BYTES_MAX / 2);
         assertTrue(outbox.offer(half));
         assertFalse(outbox.offer(half));

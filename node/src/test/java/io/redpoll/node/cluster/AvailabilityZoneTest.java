@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /// Clients choose near nodes by what `availability-zone` says. The fields are those of Valkey 9.1.
 class AvailabilityZoneTest {
     @Test
-    void aNodeTellsItsZone() throws IOException {
+    void nodeReportsItsZone() throws IOException {
         try (var node = TestServers.start("--availability-zone", "eu-1a");
                 var client = new RespClient(node.port())) {
             assertTrue(client.ask("INFO server").contains("availability_zone:eu-1a\\r\\n"));
@@ -29,7 +29,7 @@ class AvailabilityZoneTest {
     }
 
     @Test
-    void theNodesOfAClusterTellTheZonesOfAll() throws IOException {
+    void clusterNodesReportTheZonesOfAllNodes() throws IOException {
         int port = Ports.take(1);
         try (var control = new FakeControl(port);
                 var node = TestServers.start("--cluster-enabled", "yes", "--cluster-sentinels", "127.0.0.1:" + port);

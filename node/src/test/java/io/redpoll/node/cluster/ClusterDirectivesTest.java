@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /// What the sentinels learn of directives that change while a node runs.
 class ClusterDirectivesTest {
     @Test
-    void aNewHostNameIsCheckedAndAnnounced() throws IOException {
+    void newHostNameIsCheckedAndAnnounced() throws IOException {
         int port = Ports.take(1);
         try (var control = new FakeControl(port);
                 var node = TestServers.start("--cluster-enabled", "yes", "--cluster-sentinels", "127.0.0.1:" + port);
@@ -37,7 +37,7 @@ class ClusterDirectivesTest {
     }
 
     @Test
-    void aReplicaThatMustNotFailOverHasPriorityZero() throws IOException {
+    void replicaThatMustNotFailOverHasPriorityZero() throws IOException {
         try (var node = TestServers.start("--cluster-enabled", "yes");
                 var client = new RespClient(node.port())) {
             var channel = PeerChannels.anonymous().to("127.0.0.1", node.port()).build();

@@ -55,7 +55,7 @@ class ClusterTransactionsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"DBSIZE", "CLUSTER FLUSHSLOT 1"})
-    void aChangeAndOtherCommandsAreRefusedInBothOrders(String other) throws IOException {
+    void changeAndOtherCommandsAreRefusedInBothOrders(String other) throws IOException {
         queue("CLUSTER ADDSLOTS 7");
         assertEquals(MIXED, client.ask(other));
         assertTrue(client.ask("EXEC").startsWith("-EXECABORT"));
@@ -66,7 +66,7 @@ class ClusterTransactionsTest {
     }
 
     @Test
-    void aScriptCannotChangeTheCluster() throws IOException {
+    void scriptCannotChangeTheCluster() throws IOException {
         var reply = client.ask("EVAL \"return redis.call('CLUSTER', 'ADDSLOTS', 7)\" 0");
         assertTrue(reply.contains("not allowed from script"), reply);
     }

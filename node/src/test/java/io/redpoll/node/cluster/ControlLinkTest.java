@@ -63,7 +63,7 @@ class ControlLinkTest {
 
     @ParameterizedTest
     @CsvSource({"127.0.0.1, 127.0.0.1", "no such host, 10.1.2.3"})
-    void itTakesItsAddressTowardsOthersOrTheFormerOne(String other, String expected) throws IOException {
+    void nodeAnnouncesItsOutgoingAddressOrItsFormerOne(String other, String expected) throws IOException {
         new MapFile(directory)
                 .write(ClusterMap.newBuilder()
                         .setVersion(1)
@@ -91,7 +91,7 @@ class ControlLinkTest {
     }
 
     @Test
-    void aRequestWaitsForTheFirstConnection() throws IOException {
+    void requestWaitsForTheFirstConnection() throws IOException {
         int port = Ports.take(1);
         try (var sentinel = new FakeControl(port);
                 var executor = Executors.newSingleThreadScheduledExecutor();
@@ -178,7 +178,7 @@ class ControlLinkTest {
         var node = NodeEntry.newBuilder().setId(OTHER);
         try (var executor = Executors.newSingleThreadScheduledExecutor();
                 var link = link(state, List.of(), executor)) {
-            link.takeNow(ClusterMap.newBuilder()
+            link.applyNow(ClusterMap.newBuilder()
                     .setVersion(1)
                     .addNodes(node)
                     .addNodes(node)
@@ -200,7 +200,7 @@ class ControlLinkTest {
             var replies = Stream.of(1, 3, 2)
                     .map(version -> ProposalReply.newBuilder()
                             .setMap(ClusterMap.newBuilder().setVersion(version)))
-                    .map(reply -> link.takeMapOf(reply.build()))
+                    .map(reply -> link.applyMapOf(reply.build()))
                     .toList();
             replied.complete(true);
 

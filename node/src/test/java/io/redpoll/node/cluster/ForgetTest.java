@@ -78,20 +78,20 @@ class ForgetTest {
     }
 
     @Test
-    void theCommandIsRetriedIfTheSentinelDoesNotAnswer() throws IOException {
+    void commandIsRetriedIfTheSentinelDoesNotAnswer() throws IOException {
         failsOnce.set(true);
         assertEquals("+OK", forget(ShardEntry.newBuilder()));
         assertEquals(List.of("hand over " + MASTER, "forget " + MASTER), asked);
     }
 
     @Test
-    void anEmptyMasterHandsOverFirst() throws IOException {
+    void emptyMasterHandsOverFirst() throws IOException {
         assertEquals("+OK", forget(ShardEntry.newBuilder()));
         assertEquals(List.of("hand over " + MASTER, "forget " + MASTER), asked);
     }
 
     @Test
-    void aMasterWithSlotsStays() throws IOException {
+    void masterWithSlotsIsNotForgotten() throws IOException {
         forget(ShardEntry.newBuilder().addSlots(range(0, 7)));
         assertEquals(List.of("forget " + MASTER), asked);
     }

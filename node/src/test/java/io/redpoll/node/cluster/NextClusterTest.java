@@ -125,7 +125,7 @@ class NextClusterTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aNodeThatHasLeftJoinsAClusterWithALowerVersion(boolean isReset) throws IOException {
+    void nodeThatHasLeftJoinsAClusterWithALowerVersion(boolean isReset) throws IOException {
         former.forgetNode(true);
         if (isReset) {
             assertEquals("+OK", former.client.ask("CLUSTER RESET"));

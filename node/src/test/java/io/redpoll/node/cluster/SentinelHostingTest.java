@@ -26,7 +26,7 @@ class SentinelHostingTest {
     /// then would form a second Raft group. This module has no sentinel, so an attempt to start one logs a warning.
     @Test
     @Rotates
-    void aMapWithoutSentinelsStartsNoSentinel(@TempDir Path directory) throws IOException {
+    void mapWithoutSentinelsStartsNoSentinel(@TempDir Path directory) throws IOException {
         int sentinel = Ports.take(1);
         try (var control = new FakeControl(sentinel);
                 var node = new NodeProcess(

@@ -120,7 +120,7 @@ class ConcurrentMigrationsTest {
     }
 
     @Test
-    void aSlotIsInOneMigrationAtATime() throws IOException {
+    void slotIsInOneMigrationAtATime() throws IOException {
         assertEquals("+OK", migrate(0, 9, OTHER));
         assertEquals("-ERR I am already migrating slot 9", migrate(9, 12, THIRD));
         assertEquals("+OK", migrate(10, 12, THIRD));
@@ -129,14 +129,14 @@ class ConcurrentMigrationsTest {
     }
 
     @Test
-    void aMigrationIsCompleteIfAnotherCommandHasMovedTheSlots() throws IOException {
+    void migrationIsCompleteIfAnotherCommandHasMovedTheSlots() throws IOException {
         assertEquals("+OK", migrate(90, 99, OTHER));
         use(map(range(0, 89), range(90, 199), range(200, 299)));
         awaitMigration("success");
     }
 
     @Test
-    void aMigrationNamesTheSlotsThatAnotherShardHas() throws IOException {
+    void migrationNamesTheSlotsThatAnotherShardHas() throws IOException {
         assertEquals("+OK", migrate(0, 9, OTHER));
         use(map(range(10, 99), range(100, 199), range(0, 9)));
         awaitMigration("Slots are not served by this node any more: 0-9");
@@ -147,7 +147,7 @@ class ConcurrentMigrationsTest {
     }
 
     @Test
-    void anImportDoesNotTakeBackSlotsThatHaveMovedOn() throws IOException {
+    void importDoesNotTakeBackSlotsThatHaveMovedOn() throws IOException {
         client.ask("CLUSTER MIGRATION IMPORT 100 109");
         use(map(range(0, 104), range(105, 199), range(200, 299)));
         use(map(range(0, 99), range(105, 199), range(100, 104)));
@@ -156,7 +156,7 @@ class ConcurrentMigrationsTest {
     }
 
     @Test
-    void anImportDoesNotTakeBackSlotsThatHaveReturned() throws IOException {
+    void importDoesNotTakeBackSlotsThatHaveReturned() throws IOException {
         client.ask("CLUSTER MIGRATION IMPORT 100 109");
         use(map(range(0, 109), range(110, 199), range(200, 299)));
         use(map(range(0, 99), range(100, 199), range(200, 299)));
@@ -164,7 +164,7 @@ class ConcurrentMigrationsTest {
     }
 
     @Test
-    void anImportDoesNotTakeSlotsThatHaveMovedElsewhere() throws IOException {
+    void importDoesNotTakeSlotsThatHaveMovedElsewhere() throws IOException {
         client.ask("CLUSTER MIGRATION IMPORT 100 109");
         use(map(range(0, 99), range(110, 199), range(100, 109)));
         awaitImport("the source does not have these slots any more: 100-109");
@@ -172,7 +172,7 @@ class ConcurrentMigrationsTest {
 
     /// A master that has joined by `cluster-shard` has no functions.
     @Test
-    void aNewMasterGetsTheFunctionsWithItsFirstSlots() throws IOException {
+    void newMasterGetsTheFunctionsWithItsFirstSlots() throws IOException {
         client.ask("FUNCTION LOAD \"#!lua name=one\nredis.register_function('one', function() return 1 end)\"");
         try (var added = TestServers.start("--cluster-enabled", "yes");
                 var its = new RespClient(added.port())) {

@@ -145,20 +145,20 @@ class FormerSlotsTest {
     }
 
     @Test
-    void theSlotIsEmptyBeforeItsKeysMoveBack() throws IOException {
+    void slotIsEmptyBeforeItsKeysMoveBack() throws IOException {
         use(map(2, without(SLOT), shard(OTHER_SHARD, OTHER).addSlots(range(SLOT, SLOT))));
         assertEquals("-ERR proposed with 0 keys", client.ask("CLUSTER SETSLOT " + SLOT + " IMPORTING " + OTHER));
     }
 
     @Test
-    void theSlotIsEmptyBeforeItIsAssignedAgain() throws IOException {
+    void slotIsEmptyBeforeItIsAssignedAgain() throws IOException {
         use(map(2, without(SLOT), shard(OTHER_SHARD, OTHER)));
         assertEquals("-ERR proposed with 0 keys", client.ask("CLUSTER ADDSLOTS " + SLOT));
         assertEquals("-ERR proposed with 0 keys", client.ask("CLUSTER SETSLOT " + SLOT + " NODE " + self));
     }
 
     @Test
-    void theSourceCanAskForIt() {
+    void sourceCanRequestDeletionOfOldKeys() {
         use(map(2, without(SLOT), shard(OTHER_SHARD, OTHER).addSlots(range(SLOT, SLOT))));
         var request = DeleteCopiesRequest.newBuilder().setSlot(SLOT).build();
         assertEquals(
@@ -176,7 +176,7 @@ class FormerSlotsTest {
     }
 
     @Test
-    void aMasterIsEmptyBeforeItBecomesAReplica() throws IOException {
+    void masterIsEmptyBeforeItBecomesAReplica() throws IOException {
         use(map(
                 2,
                 shard(OWN_SHARD, self).addMovedAway(range(0, 16_383)),
@@ -185,7 +185,7 @@ class FormerSlotsTest {
     }
 
     @Test
-    void aMasterWithTheOnlyCopyOfKeysBecomesNoReplica() throws IOException {
+    void masterWithTheOnlyCopyOfKeysDoesNotBecomeAReplica() throws IOException {
         use(map(2, shard(OWN_SHARD, self), shard(OTHER_SHARD, OTHER)));
         assertEquals(
                 "-ERR To set a master the node must be empty and without assigned slots.",
@@ -194,7 +194,7 @@ class FormerSlotsTest {
     }
 
     @Test
-    void aMasterWithKeysKeepsItsSlots() throws IOException {
+    void masterWithKeysKeepsItsSlots() throws IOException {
         assertEquals("-ERR DB must be empty to perform CLUSTER FLUSHSLOTS.", client.ask("CLUSTER FLUSHSLOTS"));
         use(map(2, without(SLOT), shard(OTHER_SHARD, OTHER).addSlots(range(SLOT, SLOT))));
         assertEquals("-ERR proposed with 0 keys", client.ask("CLUSTER FLUSHSLOTS"));
@@ -202,7 +202,7 @@ class FormerSlotsTest {
 
     /// A node can have keys of a slot that belongs to another shard, if SETSLOT STABLE ended a migration halfway.
     @Test
-    void aMasterWithTheOnlyCopyOfKeysIsNotReset() throws IOException {
+    void masterWithTheOnlyCopyOfKeysIsNotReset() throws IOException {
         use(map(2, shard(OWN_SHARD, self), shard(OTHER_SHARD, OTHER).addSlots(range(0, 16_383))));
         assertEquals(
                 "-ERR CLUSTER RESET can't be called with master nodes containing keys", client.ask("CLUSTER RESET"));
@@ -210,7 +210,7 @@ class FormerSlotsTest {
     }
 
     @Test
-    void aMasterWithKeysIsNotResetDuringAnElection() throws IOException {
+    void masterWithKeysIsNotResetDuringAnElection() throws IOException {
         var election = PromiseRequest.newBuilder()
                 .setShardId(OWN_SHARD)
                 .setEpoch(2)
@@ -225,7 +225,7 @@ class FormerSlotsTest {
     /// `redis-cli --cluster del-node` and `cluster-cli remove` both remove a node from the cluster before they reset
     /// it.
     @Test
-    void aRemovedMasterDeletesItsOldCopiesAndIsReset() throws IOException {
+    void removedMasterDeletesItsOldCopiesAndIsReset() throws IOException {
         use(map(
                 2,
                 shard(OWN_SHARD, self).addMovedAway(range(0, 16_383)),
@@ -236,7 +236,7 @@ class FormerSlotsTest {
     }
 
     @Test
-    void aRemovedMasterDeletesItsOldCopiesInTheBackground() {
+    void removedMasterDeletesItsOldCopiesInTheBackground() {
         use(map(
                 2,
                 shard(OWN_SHARD, self).addMovedAway(range(0, 16_383)),
@@ -254,7 +254,7 @@ class FormerSlotsTest {
     }
 
     @Test
-    void aRemovedMasterWithTheOnlyCopyOfKeysIsNotReset() throws IOException {
+    void removedMasterWithTheOnlyCopyOfKeysIsNotReset() throws IOException {
         use(map(
                 2,
                 shard(OWN_SHARD, self).addMovedAway(range(0, SLOT - 1)),
@@ -275,13 +275,13 @@ class FormerSlotsTest {
     }
 
     @Test
-    void noSlotComesBackWhileTheReplicaIsAway() throws IOException {
+    void noSlotReturnsWhileTheReplicaIsDisconnected() throws IOException {
         use(map(2, without(SLOT).addReplicas(REPLICA), shard(OTHER_SHARD, OTHER).addSlots(range(SLOT, SLOT))));
         assertEquals("-ERR " + NO_REPLICA, client.ask("CLUSTER SETSLOT " + SLOT + " IMPORTING " + OTHER));
     }
 
     @Test
-    void noSlotArrivesWhileTheReplicaIsAway() throws Exception {
+    void noSlotArrivesWhileTheReplicaIsDisconnected() throws Exception {
         var map = map(
                         2,
                         without(SLOT).clearMovedAway().addReplicas(REPLICA),

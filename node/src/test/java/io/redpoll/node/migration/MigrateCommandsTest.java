@@ -97,7 +97,7 @@ class MigrateCommandsTest {
     }
 
     @Test
-    void aKeyMovesWithItsTimeToLive() throws IOException {
+    void keyMovesWithItsTimeToLive() throws IOException {
         here.ask("SET k v PX 100000");
         assertEquals("+OK", to("k 3 5000 AUTH secret"));
         assertEquals("$nil", here.ask("GET k"));
@@ -145,7 +145,7 @@ class MigrateCommandsTest {
     }
 
     @Test
-    void aHashIsNotSentAgainBecauseItsFieldsExpire() throws IOException {
+    void hashIsNotSentAgainBecauseItsFieldsExpire() throws IOException {
         here.ask("HSET k stays v expires v");
         here.ask("HPEXPIRE k 500 FIELDS 1 expires");
         try (var observer = new RespClient(node.port())) {
@@ -227,7 +227,7 @@ class MigrateCommandsTest {
     }
 
     @Test
-    void severalKeysMoveAndThoseThatAreNotThereDoNot() throws IOException {
+    void severalKeysMoveAndMissingKeysAreSkipped() throws IOException {
         assertEquals("+NOKEY", to("k 0 5000 AUTH secret"));
         assertEquals("+NOKEY", to("\"\" 0 5000 AUTH secret KEYS a b"));
         here.ask("MSET a 1 c 3");
@@ -243,7 +243,7 @@ class MigrateCommandsTest {
     }
 
     @Test
-    void whatIsWrongIsSaidInRedissWords() throws IOException {
+    void errorsMatchRedis() throws IOException {
         here.ask("SET k v");
         assertEquals(
                 "-IOERR error or timeout writing to target instance",
@@ -260,7 +260,7 @@ class MigrateCommandsTest {
     }
 
     @Test
-    void whatIsChangedMeanwhileIsNotLost() throws IOException {
+    void concurrentWriteIsNotLost() throws IOException {
         try (var counting = new RespClient(node.port())) {
             for (int i = 0; i < INCREMENTS; i++) {
                 counting.send("INCR k");
@@ -277,7 +277,7 @@ class MigrateCommandsTest {
     }
 
     @Test
-    void itWaitsWhileWritesAreHeldBack() throws IOException {
+    void migrateWaitsWhileWritesArePaused() throws IOException {
         here.ask("SET k v");
         here.ask("CLIENT PAUSE 100000 WRITE");
         here.send("MIGRATE 127.0.0.1 " + other.port() + " k 0 5000 AUTH secret");
@@ -290,7 +290,7 @@ class MigrateCommandsTest {
     }
 
     @Test
-    void theDeletionIsJournalled() throws IOException {
+    void deletionIsJournalled() throws IOException {
         try (var kept = TestServers.start("--dir", directory.toString(), "--appendonly", "yes");
                 var peer = new RespClient(kept.port())) {
             peer.ask("MSET k v stays v");
@@ -346,7 +346,7 @@ class MigrateCommandsTest {
     }
 
     @Test
-    void migrateIsRefusedWhileTheShareIsFull() throws IOException {
+    void migrateIsRefusedWhileItsHeapBudgetIsFull() throws IOException {
         here.ask("SET key value");
         var command = "MIGRATE 127.0.0.1 " + other.port() + " key 0 10000 AUTH secret";
         var heap = HeapBudget.MIGRATIONS.open();

@@ -51,7 +51,7 @@ class MigrateInClusterTest {
     }
 
     @Test
-    void aKeyThatIsDeletedMeanwhileDoesNotComeBack() throws IOException {
+    void keyThatIsDeletedMeanwhileDoesNotComeBack() throws IOException {
         Relay.Action delete = () -> {
             if (other.ask("DBSIZE").equals(":2") && getAtTarget("{k}1").equals("$one")) {
                 assertEquals(":1", other.ask("DEL {k}1"));
@@ -66,7 +66,7 @@ class MigrateInClusterTest {
 
     /// The target is suspended: the key waits in its socket, and is restored long after MIGRATE has timed out.
     @Test
-    void aKeyThatIsDeletedAfterATimeoutDoesNotComeBack() throws IOException {
+    void keyThatIsDeletedAfterATimeoutDoesNotComeBack() throws IOException {
         try (var suspended = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var migrate = "MIGRATE 127.0.0.1 " + suspended.getLocalPort();
             cluster.atSource.send(migrate + " {k}2 0 10000");
@@ -95,7 +95,7 @@ class MigrateInClusterTest {
 
     /// The source takes this for an idle connection that the target has closed, and sends the key again.
     @Test
-    void aKeyMovesAlthoughItsFirstReplyIsLost() throws IOException {
+    void keyMovesAlthoughItsFirstReplyIsLost() throws IOException {
         var isLost = new AtomicBoolean();
         Relay.Action loseReply = () -> {
             if (getAtTarget("{k}1").equals("$one") && !isLost.getAndSet(true)) {
@@ -110,7 +110,7 @@ class MigrateInClusterTest {
     }
 
     @Test
-    void busyStreamMovesWithWhatItsGroupHasRead() throws IOException {
+    void busyStreamMovesWithItsConsumerGroupState() throws IOException {
         var read = "XREADGROUP GROUP g c COUNT 1 STREAMS {k}1 >";
         for (var command : List.of(
                 "MULTI", "DEL {k}1", "XADD {k}1 1-1 a 1", "XADD {k}1 2-2 a 2", "XGROUP CREATE {k}1 g 0", "EXEC")) {
@@ -138,7 +138,7 @@ class MigrateInClusterTest {
     }
 
     @Test
-    void aScriptThatWaitedForAllLocksFollowsItsKey() throws IOException {
+    void scriptThatWaitedForAllLocksFollowsItsKey() throws IOException {
         try (var slow = new RespClient(cluster.source.port())) {
             cluster.atSource.ask("CONFIG SET busy-reply-threshold 600000");
             var quick = "EVAL \"while ARGV[1] == 'long' do end return 1\" 1 {b} ";
@@ -157,7 +157,7 @@ class MigrateInClusterTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 4_000})
-    void aTransactionIsAbortedIfItsWatchedKeyMayBeAtTheTarget(int commands) throws IOException {
+    void transactionIsAbortedIfItsWatchedKeyMayBeAtTheTarget(int commands) throws IOException {
         cluster.endMoves();
         other.ask("WATCH {k}missing");
         cluster.beginToMove(SLOT);
@@ -173,7 +173,7 @@ class MigrateInClusterTest {
 
     /// A script that does not declare the key does not wait for it.
     @Test
-    void nothingStaysAtTheTargetIfAKeyChangesAllTheTime() throws IOException {
+    void constantlyChangingKeyLeavesNoCopyAtTheTarget() throws IOException {
         Relay.Action change = () -> other.ask("EVAL \"redis.call('APPEND', '{k}1', 'more')\" 1 {k}2");
         try (var relay = new Relay(cluster.target.port(), change)) {
             assertTrue(migrate(relay, "{k}1 0 600000").startsWith("-IOERR"));
@@ -184,7 +184,7 @@ class MigrateInClusterTest {
 
     /// If an operator interrupts `cluster-cli rebalance` and runs it again, the first MIGRATE still goes on.
     @Test
-    void aKeyIsNotLostIfTwoClientsMoveIt() throws IOException {
+    void keyIsNotLostIfTwoClientsMoveIt() throws IOException {
         var replies = new ArrayList<String>();
         Relay.Action migrate = () -> {
             if (getAtTarget("{k}1").equals("$one")) {
@@ -199,7 +199,7 @@ class MigrateInClusterTest {
     }
 
     @Test
-    void theSecondOfTwoClientsThatMoveAKeyWaits() throws IOException {
+    void secondOfTwoClientsThatMoveAKeyWaits() throws IOException {
         Relay.Action migrate = () -> {
             if (getAtTarget("{k}1").equals("$one")) {
                 other.send("MIGRATE 127.0.0.1 " + cluster.target.port() + " \"\" 0 10000 REPLACE KEYS {k}2 {k}1");

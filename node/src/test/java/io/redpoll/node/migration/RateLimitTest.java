@@ -31,7 +31,7 @@ class RateLimitTest {
     private final TestClock clock = new TestClock();
 
     @Test
-    void sendsSoManyBytesInASecond() throws Exception {
+    void limitsBytesPerSecond() throws Exception {
         var limit = new RateLimit(2 * MEGABYTE, clock);
         for (int i = 0; i <= 20; i++) {
             limit.await(MEGABYTE, () -> false);
@@ -40,7 +40,7 @@ class RateLimitTest {
     }
 
     @Test
-    void doesNotMakeUpForAPause() throws Exception {
+    void doesNotBurstAfterAPause() throws Exception {
         var limit = new RateLimit(MEGABYTE, clock);
         limit.await(MEGABYTE, () -> false);
         clock.nowNs += TimeUnit.SECONDS.toNanos(100);

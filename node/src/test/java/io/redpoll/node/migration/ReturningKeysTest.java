@@ -35,13 +35,13 @@ class ReturningKeysTest {
     }
 
     @Test
-    void aKeyReturnsWhileItsSlotMoves() throws IOException {
+    void keyReturnsWhileItsSlotMoves() throws IOException {
         assertEquals("+OK", cluster.atTarget.ask(migrateTo(cluster.source)));
         assertEquals("$v", cluster.atSource.ask("GET k"));
     }
 
     @Test
-    void aKeyReturnsAfterTheMoveWasCancelled() throws IOException {
+    void keyReturnsAfterTheMoveWasCancelled() throws IOException {
         cluster.endMoves();
         assertEquals("+OK", cluster.atTarget.ask(migrateTo(cluster.source)));
         assertEquals("$v", cluster.atSource.ask("GET k"));

@@ -54,14 +54,14 @@ class SlotMigrationsTest {
     }
 
     @Test
-    void theTargetHasTheKeysAfterwards() throws IOException {
+    void targetHasTheKeysAfterwards() throws IOException {
         cluster.atSource.ask("MSET {k}1 one {k}2 two");
         migrateUntil("success");
         assertEquals("[$one, $two]", cluster.atTarget.ask("MGET {k}1 {k}2"));
     }
 
     @Test
-    void aCacheReceivesMoreThanItsMemoryInSteps() throws IOException {
+    void cacheReceivesMoreThanItsMemoryInSteps() throws IOException {
         cluster.atTarget.ask("CONFIG SET maxmemory 20mb maxmemory-policy allkeys-lru");
         for (int i = 0; i < 400; i++) {
             cluster.atSource.ask("SETRANGE " + i + " 100000 x");
@@ -128,7 +128,7 @@ class SlotMigrationsTest {
     }
 
     @Test
-    void theBuffersOfATransferAreFreed() throws IOException {
+    void buffersOfATransferAreFreed() throws IOException {
         cluster.atSource.ask("SETRANGE {k} " + (LARGE_BYTES - 1) + " x");
         long before = PlatformDependent.usedDirectMemory();
         migrateUntil("success");
@@ -137,7 +137,7 @@ class SlotMigrationsTest {
 
     /// Commands on the slots may be held back during this wait.
     @Test
-    void theSourceStopsWaitingForATargetThatWasReplaced() throws IOException {
+    void sourceStopsWaitingForATargetThatWasReplaced() throws IOException {
         migrateUntil("success"); // with its first slot, the target gets the functions
         cluster.atSource.ask("SET foo v");
         assertEquals("+OK", cluster.atTarget.ask("CLIENT PAUSE 600000 WRITE"));
@@ -200,7 +200,7 @@ class SlotMigrationsTest {
     }
 
     @Test
-    void clientsGetAnErrorWhileTheOwnerIsInDoubt() throws IOException {
+    void clientsGetAnErrorWhileTheOwnerIsUnknown() throws IOException {
         cluster.holdProposals(proposal -> proposal.getTransfer().getStep() == Step.COMMIT);
         migrate("");
         cluster.awaitHeldProposal();
@@ -222,7 +222,7 @@ class SlotMigrationsTest {
     }
 
     @Test
-    void theSourceServesTheSlotsAgainIfTheTargetHangsAtTheEnd() throws IOException {
+    void sourceServesTheSlotsAgainIfTheTargetHangsAtTheEnd() throws IOException {
         cluster.holdProposals(Proposal::hasAssign);
         migrate("");
         cluster.awaitHeldProposal();

@@ -43,7 +43,7 @@ class SlotReceiverTest {
     private static final int SLOT = 7629;
 
     @Test
-    void theFirstErrorAmongRepliesIsFound() {
+    void firstErrorAmongRepliesIsFound() {
         var replies = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         assertEquals("", InternalClient.firstError(replies));
         replies.ok();
@@ -103,7 +103,7 @@ class SlotReceiverTest {
 
     /// The source may get the new map first, and redirect its clients. They must not be sent back.
     @Test
-    void aClientWaitsForTheMapOnceTheKeysAreConfirmed() throws Exception {
+    void clientWaitsForTheMapOnceTheKeysAreConfirmed() throws Exception {
         try (var cluster = new TwoMasterCluster()) {
             var channel = channelToTarget(cluster);
             var answers = new LinkedBlockingQueue<SlotsReceived>();
@@ -141,7 +141,7 @@ class SlotReceiverTest {
 
     /// If the target crashed after such a confirmation, no node would have the keys.
     @Test
-    void aTargetWithoutReplicasDoesNotConfirmKeysThatAreNotInItsFile(@TempDir Path directory) throws Exception {
+    void targetWithoutReplicasDoesNotConfirmKeysThatAreNotInItsFile(@TempDir Path directory) throws Exception {
         var disk = new StallingDisk();
         try (var cluster = new TwoMasterCluster(directives -> disk.node(directory, directives));
                 disk) {

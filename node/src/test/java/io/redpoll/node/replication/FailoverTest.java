@@ -44,7 +44,7 @@ class FailoverTest {
     }
 
     @Test
-    void whatMakesNoSenseIsRefused() {
+    void invalidFailoverIsRefused() {
         transcript("""
                 > FAILOVER
                 < -ERR FAILOVER requires connected replicas.
@@ -128,7 +128,7 @@ class FailoverTest {
     }
 
     @Test
-    void whileNoReplicaHasEverythingWritesWaitUntilItIsAborted() throws Exception {
+    void writesWaitUntilAbortIfNoReplicaCatchesUp() throws Exception {
         var a = start("a");
         var b = start("b");
         b.replicaOf(a);

@@ -69,7 +69,7 @@ class HandOverTest {
     }
 
     @Test
-    void sentinelsHearThePriorityAndWhetherToShowTheNode() {
+    void statusReportsPriorityAndWhetherTheNodeIsAnnounced() {
         var node = start("node", "--replica-priority", "7", "--replica-announced", "no");
         assertEquals(7, node.status().getReplicaPriority());
         assertEquals(7, node.promise(2, SENTINEL).getReplicaPriority());
@@ -121,7 +121,7 @@ class HandOverTest {
     }
 
     @Test
-    void theOldMasterHoldsEverythingBackFromItsPromiseToTheMap() {
+    void oldMasterDelaysCommandsFromItsPromiseUntilTheNewMap() {
         var pair = cluster();
         pair.old.pause(1);
         pair.old.client.send("SET k 2");
@@ -139,7 +139,7 @@ class HandOverTest {
     /// The sentinels wrongly consider the master to be down. So they start the election without first pausing
     /// its writes, as they would in a planned failover.
     @Test
-    void theOldMasterHoldsEverythingBackInAnElection() {
+    void oldMasterDelaysCommandsDuringAnElection() {
         var pair = cluster();
         pair.promise(2);
         pair.old.client.send("SET k 2");
@@ -149,7 +149,7 @@ class HandOverTest {
     }
 
     @Test
-    void aTransactionIsHeldBackAsAWhole() {
+    void transactionIsDelayedAsAWhole() {
         var pair = cluster();
         assertEquals("OK", pair.old.call("MULTI"));
         assertEquals("QUEUED", pair.old.call("SET k 2"));
@@ -168,7 +168,7 @@ class HandOverTest {
     }
 
     @Test
-    void aReplicaGoesOnAnsweringReadsBetweenTwoMasters() {
+    void replicaKeepsServingReadsDuringAFailover() {
         var pair = cluster();
         assertEquals("OK", pair.next.call("READONLY"));
         pair.promise(2);
@@ -177,7 +177,7 @@ class HandOverTest {
 
     @Test
     @Needs(TIME)
-    void anElectionThatFailsHoldsNobodyForEver() {
+    void failedElectionDoesNotDelayClientsForever() {
         var pair = cluster();
         pair.promise(2);
         pair.old.client.send("SET k 2");

@@ -82,7 +82,7 @@ class MasterDataLossTest {
         var replica = startReplica("--replica-on-master-data-loss", "refuse");
         var master = loseData(replica, Restart.EMPTY);
         TestNode.await("MASTERDOWN", () -> replica.call("GET price").startsWith("MASTERDOWN"));
-        replica.member.reassess();
+        replica.member.applyServingLimits();
         assertTrue(replica.call("GET price").startsWith("MASTERDOWN"));
         assertEquals(2, replica.keyspace.size(0));
         assertEquals(List.of(), savedFiles());
@@ -90,7 +90,7 @@ class MasterDataLossTest {
         replica.replicaOf(master);
         nodes.stop(master);
         TestNode.await("the link to break", () -> !replica.status().getLinkUp());
-        replica.member.reassess();
+        replica.member.applyServingLimits();
         assertEquals("20", replica.call("GET price"), "an ordinary loss of the link does not stop reads");
     }
 

@@ -53,7 +53,7 @@ class MissingWriteTest {
     }
 
     @Test
-    void aReplicaThatCouldNotApplyAWriteTakesAllDataOfItsNextMaster() throws Exception {
+    void replicaThatCouldNotApplyAWriteFullySyncsWithItsNextMaster() throws Exception {
         try (var first = new FakeMaster();
                 var second = new FakeMaster()) {
             var a = nodes.start("a", portA);
@@ -71,7 +71,7 @@ class MissingWriteTest {
     }
 
     @Test
-    void aRestartDoesNotHideThatAWriteCouldNotBeApplied() {
+    void restartDoesNotHideThatAWriteCouldNotBeApplied() {
         var a = nodes.start("a", portA);
         var withRdb = nodes.start("b", portB, "--databases", "4");
         var withAof = nodes.start("c", portC, "--databases", "4", "--appendonly", "yes");
@@ -95,7 +95,7 @@ class MissingWriteTest {
     }
 
     @Test
-    void aReplicaWhoseFileHasAWriteThatFailsTakesAllDataOfItsMaster() throws Exception {
+    void replicaWithAFailingWriteInItsFileDoesAFullSync() throws Exception {
         try (var first = new FakeMaster();
                 var second = new FakeMaster()) {
             var a = nodes.start("a", portA, "--appendonly", "yes");
@@ -142,7 +142,7 @@ class MissingWriteTest {
     }
 
     @Test
-    void replicasThatFollowedItBeforeLoseItToo() throws IOException {
+    void existingReplicasOfAMasterThatLacksAWriteLoseItToo() throws IOException {
         var a = nodes.start("a", portA);
         var b = nodes.start("b", portB, "--databases", "4");
         var c = nodes.start("c", portC);

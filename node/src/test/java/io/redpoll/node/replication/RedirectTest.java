@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /// CLIENT CAPA redirect, without a cluster.
 class RedirectTest {
     @Test
-    void aReplicaSendsClientsThatUnderstandItToTheMaster() throws Exception {
+    void replicaRedirectsCapableClientsToTheMaster() throws Exception {
         try (var master = TestServers.start();
                 var replica = TestServers.start();
                 var peer = new RespClient(replica.port())) {

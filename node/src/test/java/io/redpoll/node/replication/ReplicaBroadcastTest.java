@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ReplicaBroadcastTest {
     @Test
-    void whoListensAtAReplicaHearsWhatIsPublishedOnItsMaster() throws IOException {
+    void subscriberOnAReplicaGetsMessagesOfItsMaster() throws IOException {
         try (var master = TestServers.start();
                 var replica = TestServers.start("--replicaof", "127.0.0.1", "" + master.port());
                 var publisher = new RespClient(master.port());
@@ -26,7 +26,7 @@ class ReplicaBroadcastTest {
     }
 
     @Test
-    void whoListensAtAReplicaOfAReplicaHearsItToo() throws IOException {
+    void subscriberOnAChainedReplicaGetsMessagesOfTheMaster() throws IOException {
         try (var master = TestServers.start();
                 var middle = TestServers.start("--replicaof", "127.0.0.1", "" + master.port());
                 var bottom = TestServers.start("--replicaof", "127.0.0.1", "" + middle.port());

@@ -47,7 +47,7 @@ class ReplicaChainTest {
     }
 
     @Test
-    void theStreamIsThatOfTheMaster() {
+    void chainedReplicaGetsTheMastersStream() {
         top.call("SET second 2");
         middle.awaitSync(top);
         bottom.awaitSync(middle);
@@ -60,24 +60,24 @@ class ReplicaChainTest {
     }
 
     @Test
-    void aReplicaContinuesBehindAnotherOne() {
+    void replicaResumesFromAnotherReplica() {
         bottom.replicaOf(top);
         bottom.replicaOf(middle);
         top.call("SET second 2");
         middle.awaitSync(top);
         bottom.awaitSync(middle);
         assertEquals("2", bottom.call("GET second"));
-        assertEquals(1, middle.member.feeds().fullSyncs());
-        assertEquals(1, top.member.feeds().fullSyncs());
+        assertEquals(1, middle.member.replicas().fullSyncs());
+        assertEquals(1, top.member.replicas().fullSyncs());
     }
 
     @Test
-    void aPromotedReplicaKeepsItsReplicasWithoutAFullCopy() {
+    void promotedReplicaKeepsItsReplicasWithoutAFullCopy() {
         assertEquals("OK", middle.call("REPLICAOF NO ONE"));
         assertEquals("OK", middle.call("SET first 2"));
         bottom.awaitSync(middle);
         assertEquals("2", bottom.call("GET first"));
-        assertEquals(1, middle.member.feeds().fullSyncs());
+        assertEquals(1, middle.member.replicas().fullSyncs());
         assertEquals(middle.journal.epochs(), bottom.journal.epochs());
         assertEquals(middle.status().getPromisedEpoch(), bottom.status().getPromisedEpoch());
         assertEquals("1", middle.call("WAIT 1 0"));
@@ -85,7 +85,7 @@ class ReplicaChainTest {
 
     @Test
     @Rotates
-    void aLostMasterIsSeenByAllAndTheChainContinuesWithIt() {
+    void wholeChainSeesALostMasterAndResumesWhenItReturns() {
         nodes.stop(top);
         awaitLink(middle, false);
         awaitLink(bottom, false);
@@ -95,11 +95,11 @@ class ReplicaChainTest {
         middle.awaitSync(again);
         bottom.awaitSync(middle);
         assertEquals("2", bottom.call("GET first"));
-        assertEquals(1, middle.member.feeds().fullSyncs());
+        assertEquals(1, middle.member.replicas().fullSyncs());
     }
 
     @Test
-    void aLostMiddleComesBack() {
+    void chainResumesWhenTheMiddleReplicaReturns() {
         nodes.stop(middle);
         awaitLink(bottom, false);
         top.call("SET first 2");
@@ -110,7 +110,7 @@ class ReplicaChainTest {
     }
 
     @Test
-    void theChainTakesTheDataThatTheMiddleIsToldToTake() {
+    void chainGetsTheDataOfTheMiddleReplicasNewMaster() {
         var other = nodes.start("other", Ports.take());
         other.call("SET other 1");
         middle.replicaOf(other);
@@ -121,7 +121,7 @@ class ReplicaChainTest {
 
     @Test
     @Rotates
-    void nodesThatFollowEachOtherInACircleKeepTheirDataAndHaveNoLink() {
+    void nodesInAReplicationCycleKeepTheirDataAndHaveNoLink() {
         assertEquals("OK", top.call("REPLICAOF 127.0.0.1 " + bottomPort));
         awaitLink(middle, false);
         awaitLink(bottom, false);
@@ -136,7 +136,7 @@ class ReplicaChainTest {
     }
 
     @Test
-    void ifSentinelsWatchAReplicaThoseThatCouldBeElectedFollowItsMaster() {
+    void electableReplicasOfAMonitoredReplicaFollowItsMaster() {
         middle.hasSentinels = true;
         var electable = nodes.start("electable", Ports.take(), "--replicaof", "127.0.0.1 " + middlePort);
         var backup = nodes.start(

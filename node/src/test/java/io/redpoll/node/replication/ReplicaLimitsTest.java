@@ -11,8 +11,8 @@ import io.grpc.StatusException;
 import io.redpoll.node.TestPeer;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.persistence.NodeProcess;
-import io.redpoll.node.replication.psync.RespReplicas;
-import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.psync.PsyncReplicas;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.proto.rpc.BackupGrpc;
 import io.redpoll.proto.rpc.BackupRequest;
 import io.redpoll.proto.rpc.FollowRequest;
@@ -81,7 +81,7 @@ class ReplicaLimitsTest {
                 var tool = new TestPeer(node.port());
                 var client = new RespClient(node.port())) {
             assertTrue(prepareBackup(tool));
-            while (replicas.size() < RespReplicas.FULL_SYNCS_MAX) {
+            while (replicas.size() < PsyncReplicas.FULL_SYNCS_MAX) {
                 replicas.add(new RespClient(node.port()));
                 replicas.getLast().send("PSYNC ? -1");
             }
@@ -135,14 +135,14 @@ class ReplicaLimitsTest {
                 var other = new TestPeer(node.port());
                 var client = new RespClient(node.port())) {
             assertTrue(prepareBackup(other));
-            for (int i = 0; i < Feeds.REPLICAS_MAX; i++) {
+            for (int i = 0; i < ConnectedReplicas.REPLICAS_MAX; i++) {
                 ReplicationGrpc.newBlockingV2Stub(hostile.channel).stream().write(hello(i));
             }
-            Await.info(client, "replication", "connected_slaves:" + Feeds.REPLICAS_MAX);
+            Await.info(client, "replication", "connected_slaves:" + ConnectedReplicas.REPLICAS_MAX);
             var excess = ReplicationGrpc.newBlockingV2Stub(other.channel).stream();
-            excess.write(hello(Feeds.REPLICAS_MAX));
+            excess.write(hello(ConnectedReplicas.REPLICAS_MAX));
             assertEquals(
-                    Feeds.TOO_MANY,
+                    ConnectedReplicas.TOO_MANY,
                     Objects.requireNonNull(excess.read()).getRefusal().getReason());
         }
     }
@@ -155,7 +155,7 @@ class ReplicaLimitsTest {
 
     @Test
     @Rotates
-    void replicaThatDoesNotReadGivesWayToOtherSnapshots() throws Exception {
+    void replicaThatDoesNotReadDoesNotBlockOtherSnapshots() throws Exception {
         try (var node = TestServers.start("--repl-timeout", "1");
                 var hostile = new TestPeer(node.port());
                 var client = new RespClient(node.port())) {

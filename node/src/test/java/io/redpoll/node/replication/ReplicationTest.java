@@ -43,7 +43,7 @@ class ReplicationTest {
     private final int portC = Ports.take();
 
     @Test
-    void aReplicaGetsEverythingAndThenEachWrite() {
+    void replicaGetsASnapshotAndThenEachWrite() {
         var a = nodes.start("a", portA);
         var b = nodes.start("b", portB);
         a.call("SET before 1");
@@ -63,7 +63,7 @@ class ReplicationTest {
     }
 
     @Test
-    void twoReplicasAreFedAtOnce() {
+    void twoReplicasSyncAtOnce() {
         var a = nodes.start("a", portA, AOF);
         var b = nodes.start("b", portB, AOF);
         var c = nodes.start("c", portC);
@@ -91,7 +91,7 @@ class ReplicationTest {
     }
 
     @Test
-    void fieldsHaveTheirTimeOnReplicasAndGoWhenTheMasterSaysSo() {
+    void hashFieldsKeepTheirTtlOnReplicasUntilTheMasterExpiresThem() {
         var a = nodes.start("a", portA, AOF);
         var b = nodes.start("b", portB);
         a.call("HSETEX before PXAT 4102444800123 FIELDS 2 x 1 y 2");
@@ -112,7 +112,7 @@ class ReplicationTest {
     }
 
     @Test
-    void aReplicaThatComesAgainGetsOnlyWhatItMissed() {
+    void reconnectingReplicaGetsOnlyMissedWrites() {
         var a = nodes.start("a", portA, AOF);
         var b = nodes.start("b", portB, AOF);
         a.call("SET k 1");
@@ -120,16 +120,16 @@ class ReplicationTest {
         TestNode.await("the new base", () -> b.journal.file().durable() > 0);
         nodes.stop(b);
         a.call("SET k 2");
-        long full = a.member.feeds().fullSyncs();
+        long full = a.member.replicas().fullSyncs();
         var again = nodes.start("b", portB, AOF);
         again.awaitSync(a);
         assertEquals("2", again.call("GET k"));
-        assertEquals(full, a.member.feeds().fullSyncs());
-        assertEquals(1, a.member.feeds().partialSyncs());
+        assertEquals(full, a.member.replicas().fullSyncs());
+        assertEquals(1, a.member.replicas().partialSyncs());
     }
 
     @Test
-    void aMasterRestartedOnItsFileGoesOnWithItsReplicas() {
+    void masterRestartedFromItsFileResumesItsReplicas() {
         var a = nodes.start("a", portA, AOF);
         var b = nodes.start("b", portB);
         b.replicaOf(a);
@@ -144,7 +144,7 @@ class ReplicationTest {
         again.call("SET k 2");
         b.awaitSync(again);
         assertEquals("2", b.call("GET k"));
-        assertEquals(0, again.member.feeds().fullSyncs());
+        assertEquals(0, again.member.replicas().fullSyncs());
     }
 
     @Test
@@ -167,7 +167,7 @@ class ReplicationTest {
         assertTrue(a.follow(2, b).getFollowing());
         a.awaitSync(b);
         assertEquals("2", a.call("GET k"));
-        assertEquals(0, b.member.feeds().fullSyncs());
+        assertEquals(0, b.member.replicas().fullSyncs());
         nodes.stop(a);
         var again = nodes.start("a", portA, AOF);
         again.awaitSync(b);
@@ -202,7 +202,7 @@ class ReplicationTest {
     }
 
     @Test
-    void aMasterThatHearsOfANewerEpochStepsDown() throws Exception {
+    void masterThatLearnsOfANewerEpochStepsDown() throws Exception {
         var a = nodes.start("a", portA, AOF);
         var answers = new CompletableFuture<MasterMessage>();
         var channel = PeerChannels.anonymous().to("127.0.0.1", portA).build();
@@ -232,7 +232,7 @@ class ReplicationTest {
     }
 
     @Test
-    void anElectionThatCameToNothingIsRepeated() {
+    void failedElectionIsRepeated() {
         var a = nodes.start("a", portA, AOF);
         var b = nodes.start("b", portB, AOF);
         b.replicaOf(a);
@@ -248,7 +248,7 @@ class ReplicationTest {
     }
 
     @Test
-    void aReplacedMasterCutsWhatItsSuccessorNeverHad() throws IOException {
+    void replacedMasterRollsBackWritesThatItsSuccessorLacks() throws IOException {
         var a = nodes.start("a", portA, AOF);
         var b = nodes.start("b", portB, AOF);
         a.call("SET k 1");
@@ -285,7 +285,7 @@ class ReplicationTest {
     }
 
     @Test
-    void aHalfReceivedSnapshotChangesNothing() {
+    void halfReceivedSnapshotChangesNothing() {
         var a = nodes.start("a", portA);
         var b = nodes.start("b", portB);
         b.call("SET own 1");
@@ -325,7 +325,7 @@ class ReplicationTest {
     }
 
     @Test
-    void waitaofCountsDisks() {
+    void waitaofCountsNodesWithTheWriteOnDisk() {
         var a = nodes.start("a", portA, "--appendonly", "yes", "--appendfsync", "always");
         var b = nodes.start("b", portB, "--appendonly", "yes", "--appendfsync", "always");
         b.replicaOf(a);
@@ -360,7 +360,7 @@ class ReplicationTest {
     }
 
     @Test
-    void aReplicaCanBePromotedByHandAndStaysMaster() {
+    void replicaCanBePromotedByHandAndStaysMaster() {
         var a = nodes.start("a", portA, AOF);
         var b = nodes.start("b", portB, "--replicaof", "127.0.0.1", "" + portA);
         b.awaitSync(a);
@@ -385,7 +385,7 @@ class ReplicationTest {
     }
 
     @Test
-    void fewReplicasRefuseWrites() {
+    void masterWithTooFewReplicasRefusesWrites() {
         var a = nodes.start("a", portA, "--min-replicas-to-write", "1");
         TestNode.await("the refusal", () -> a.call("SET k 1").startsWith("NOREPLICAS"));
         var b = nodes.start("b", portB);
@@ -399,11 +399,11 @@ class ReplicationTest {
     void replicaAcknowledgesWhileItGetsOnlyPublishedMessages() {
         var a = nodes.start("a", portA);
         nodes.start("b", portB).replicaOf(a);
-        var feed = a.member.feeds().nodes().getFirst();
-        long afterSyncNs = feed.heardAtNs() + TimeUnit.MILLISECONDS.toNanos(900);
+        var replica = a.member.replicas().nodes().getFirst();
+        long afterSyncNs = replica.heardAtNs() + TimeUnit.MILLISECONDS.toNanos(900);
         Await.until("a later acknowledgement", Duration.ofSeconds(10), () -> {
-            feed.publish(Publication.getDefaultInstance());
-            return feed.heardAtNs() - afterSyncNs > 0;
+            replica.publish(Publication.getDefaultInstance());
+            return replica.heardAtNs() - afterSyncNs > 0;
         });
     }
 

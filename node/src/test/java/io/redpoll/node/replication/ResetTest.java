@@ -30,7 +30,7 @@ class ResetTest {
 
     /// Otherwise no node would serve the slots, although the replica stays in the cluster.
     @Test
-    void aMasterKeepsItsSlotsIfNoReplicaCanTakeOver() throws IOException {
+    void masterKeepsItsSlotsIfNoReplicaCanTakeOver() throws IOException {
         int sentinel = Ports.take(1);
         var proposals = new CopyOnWriteArrayList<Proposal>();
         try (var control = new FakeControl(sentinel);
@@ -70,7 +70,7 @@ class ResetTest {
 
     /// Clients learn from their next command that the slots have moved.
     @Test
-    void aNodeThatHasLeftRedirectsClients() throws IOException {
+    void nodeThatHasLeftRedirectsClients() throws IOException {
         int sentinel = Ports.take(1);
         var remaining = ClusterMap.newBuilder()
                 .setVersion(2)
@@ -112,7 +112,7 @@ class ResetTest {
 
     /// This is needed after a `redis-cli --cluster create` that could not connect the nodes.
     @Test
-    void aNodeThatHasJoinedNoClusterGivesUpItsSlots() throws IOException {
+    void nodeThatHasJoinedNoClusterDropsItsSlots() throws IOException {
         try (var node = TestServers.start("--cluster-enabled", "yes");
                 var client = new RespClient(node.port())) {
             assertEquals("+OK", client.ask("CLUSTER ADDSLOTSRANGE 0 16383"));

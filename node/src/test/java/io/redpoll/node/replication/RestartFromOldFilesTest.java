@@ -30,7 +30,7 @@ class RestartFromOldFilesTest {
     private final int portB = Ports.take();
 
     @Test
-    void aMasterThatLostItsDataDoesNotWipeItsReplicaIfSentinelsWatch() {
+    void masterThatLostItsDataDoesNotWipeItsReplicaIfSentinelsWatch() {
         var a = nodes.start("a", portA);
         var b = nodes.start("b", portB);
         b.hasSentinels = true;
@@ -39,15 +39,15 @@ class RestartFromOldFilesTest {
         b.awaitSync(a);
         nodes.stop(a);
         var empty = nodes.start("a", portA);
-        TestNode.await("two offers", () -> empty.member.feeds().fullSyncs() >= 2);
+        TestNode.await("two offers", () -> empty.member.replicas().fullSyncs() >= 2);
         assertEquals("1", b.call("GET k"));
         assertFalse(b.status().getLinkUp());
 
         do {
             empty.call("SET new 2");
         } while (empty.journal.end() <= b.journal.end());
-        long offers = empty.member.feeds().fullSyncs();
-        TestNode.await("two more offers", () -> empty.member.feeds().fullSyncs() >= offers + 2);
+        long offers = empty.member.replicas().fullSyncs();
+        TestNode.await("two more offers", () -> empty.member.replicas().fullSyncs() >= offers + 2);
         assertEquals("1", b.call("GET k"));
         assertFalse(b.status().getLinkUp());
 
@@ -56,7 +56,7 @@ class RestartFromOldFilesTest {
     }
 
     @Test
-    void anEmptyMasterOfANewerEpochDoesNotWipeItsReplica() {
+    void emptyMasterOfANewerEpochDoesNotWipeItsReplica() {
         var a = nodes.start("a", portA);
         var b = nodes.start("b", portB);
         b.hasSentinels = true;
@@ -66,10 +66,10 @@ class RestartFromOldFilesTest {
         var empty = nodes.start("a", portA);
         assertTrue(empty.promise(5, "S").getGranted());
         assertTrue(empty.promote(5, "S").getPromoted());
-        long offers = empty.member.feeds().fullSyncs();
+        long offers = empty.member.replicas().fullSyncs();
         TestNode.await(
                 "the replica has decided",
-                () -> empty.member.feeds().fullSyncs() >= offers + 2 || b.keyspace.size(0) == 0);
+                () -> empty.member.replicas().fullSyncs() >= offers + 2 || b.keyspace.size(0) == 0);
         assertEquals("1", b.call("GET k"));
     }
 
@@ -86,7 +86,7 @@ class RestartFromOldFilesTest {
         var replica = nodes.start("b", portB);
         replica.awaitSync(a);
         assertEquals("2", replica.call("GET k"));
-        assertEquals(1, a.member.feeds().partialSyncs());
+        assertEquals(1, a.member.replicas().partialSyncs());
 
         a.call("SAVE");
         nodes.stop(a);
@@ -94,7 +94,7 @@ class RestartFromOldFilesTest {
         again.call("SET more 3");
         replica.awaitSync(again);
         assertEquals("[2, 3]", replica.call("MGET k more"));
-        assertEquals(0, again.member.feeds().fullSyncs());
+        assertEquals(0, again.member.replicas().fullSyncs());
     }
 
     @Test
@@ -163,7 +163,7 @@ class RestartFromOldFilesTest {
     }
 
     @Test
-    void aMasterRestartedFromAnOldSnapshotTakesNothingFromItsReplicaIfSentinelsWatch() {
+    void monitoredReplicaKeepsItsDataIfTheMasterRestartsFromAnOldSnapshot() {
         var a = nodes.start("a", portA);
         var b = nodes.start("b", portB);
         b.hasSentinels = true;
@@ -179,7 +179,7 @@ class RestartFromOldFilesTest {
         do {
             old.call("SET new 3");
         } while (old.journal.end() <= b.journal.end());
-        TestNode.await("two offers", () -> old.member.feeds().partialSyncs() >= 2);
+        TestNode.await("two offers", () -> old.member.replicas().partialSyncs() >= 2);
         assertEquals("[2, nil]", b.call("MGET k new"));
         b.replicaOf(old);
         assertEquals("[1, 3]", b.call("MGET k new"));
@@ -188,7 +188,7 @@ class RestartFromOldFilesTest {
     /// The sentinels made the node the master right after a full resynchronization, and it was killed before its
     /// append-only file was rewritten.
     @Test
-    void aNodeWithAnOlderFileThanItLedWithWaitsForAnElection() throws IOException {
+    void masterWithAFileOfAnOlderEpochWaitsForAnElection() throws IOException {
         var a = nodes.start("a", portA, AOF);
         var b = replicaWithOldFileSaved(a);
         assertTrue(a.promise(2, "S").getGranted());
@@ -211,7 +211,7 @@ class RestartFromOldFilesTest {
     }
 
     @Test
-    void aMasterRestartedFromAnOldAppendOnlyFileTakesNothingFromOthers() throws IOException {
+    void replicasKeepTheirDataIfTheMasterRestartsFromAnOldAppendOnlyFile() throws IOException {
         var a = nodes.start("a", portA, AOF);
         var b = replicaWithOldFileSaved(a);
         b.call("REPLICAOF NO ONE");
@@ -219,7 +219,7 @@ class RestartFromOldFilesTest {
         assertEquals("1", old.call("GET k"));
         a.hasSentinels = true;
         assertTrue(a.follow(2, old).getFollowing());
-        TestNode.await("two offers", () -> old.member.feeds().partialSyncs() >= 2);
+        TestNode.await("two offers", () -> old.member.replicas().partialSyncs() >= 2);
         try (var client = new TestClient(portA)) { // a change of master by the sentinels closes connections
             assertEquals("2", client.call("GET k"));
         }
@@ -227,7 +227,7 @@ class RestartFromOldFilesTest {
 
     /// As if it was killed before the first rewrite after a full resynchronization.
     @Test
-    void aMasterStartsFromAnOldFileWithAHigherEpoch() throws IOException {
+    void masterStartsFromAnOldFileWithAHigherEpoch() throws IOException {
         var master = nodes.start("a", portA);
         saveFileAfterFailovers();
         var moved = nodes.start("b", portB, AOF);
@@ -242,7 +242,7 @@ class RestartFromOldFilesTest {
     }
 
     @Test
-    void aCopyOfTheFileIsRestoredIntoAnEmptyDirectory() throws IOException {
+    void copyOfTheFileIsRestoredIntoAnEmptyDirectory() throws IOException {
         saveFileAfterFailovers();
         Files.move(
                 directory.resolve("old"),
@@ -302,7 +302,7 @@ class RestartFromOldFilesTest {
 
     /// The master's machine lost power, and the last second of writes was not on its disk.
     @Test
-    void aMasterThatAcknowledgesFromMemoryTakesNothingFromItsReplicaAfterARestart() throws IOException {
+    void replicaKeepsItsDataIfAMasterThatAcknowledgesFromMemoryRestarts() throws IOException {
         String[] words = {"--appendonly", "yes", "--replication-mode", "strict", "--strict-durability", "memory"};
         var a = nodes.start("a", portA, words);
         var b = nodes.start("b", portB, words);
@@ -318,7 +318,7 @@ class RestartFromOldFilesTest {
         nodes.stop(a);
         restoreFile("a");
         var old = nodes.start("a", portA, words);
-        TestNode.await("two offers", () -> old.member.feeds().partialSyncs() >= 2);
+        TestNode.await("two offers", () -> old.member.replicas().partialSyncs() >= 2);
         assertTrue(b.call("GET k").startsWith("MASTERDOWN"));
         nodes.stop(old);
         nodes.stop(b);

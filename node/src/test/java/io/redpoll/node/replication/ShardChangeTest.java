@@ -73,7 +73,7 @@ class ShardChangeTest {
     }
 
     @Test
-    void aMasterWithoutDataBecomesAReplicaElsewhere() {
+    void masterWithoutDataBecomesAReplicaElsewhere() {
         var full = start("full", Ports.take());
         var met = start("met", port);
         promote(full, 1, FIRST, apart(full, met));
@@ -90,7 +90,7 @@ class ShardChangeTest {
 
     /// The master of its former shard still has the data.
     @Test
-    void aReplicaGivesItsCopyUpForAnotherShard() {
+    void replicaDropsItsDataToJoinAnotherShard() {
         var full = start("full", Ports.take());
         var other = start("other", Ports.take());
         var replica = start("replica", port);
@@ -124,7 +124,7 @@ class ShardChangeTest {
     /// The node's file contains a newer epoch than that of the shard, so an election would prefer this node to nodes
     /// that have the data.
     @Test
-    void itDoesNotCountAsCaughtUpBeforeItHasTheNewData() {
+    void nodeIsNotCaughtUpBeforeItHasTheNewShardsData() {
         var full = start("full", Ports.take());
         var met = start("met", port);
         promote(met, 7, SECOND, apart(full, met));

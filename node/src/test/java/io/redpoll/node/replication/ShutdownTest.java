@@ -85,7 +85,7 @@ class ShutdownTest {
     }
 
     @Test
-    void shutdownEndsWhenTheReplicaHasEverything() throws IOException {
+    void shutdownEndsWhenTheReplicaHasCaughtUp() throws IOException {
         try (var ending = new RespClient(master.port)) {
             ending.send("SHUTDOWN NOSAVE");
             replica.signal("CONT");
@@ -95,7 +95,7 @@ class ShutdownTest {
     }
 
     @Test
-    void soDoesASignal() throws IOException {
+    void shutdownBySignalWaitsForTheReplica() throws IOException {
         master.signal("TERM");
         replica.signal("CONT");
         assertEnds(master);
@@ -103,7 +103,7 @@ class ShutdownTest {
     }
 
     @Test
-    void aSignalCanBeToldNotToWait() throws IOException {
+    void shutdownBySignalCanBeConfiguredNotToWait() throws IOException {
         try (var peer = new RespClient(master.port)) {
             assertEquals("+OK", peer.ask("CONFIG SET shutdown-on-sigterm \"save now\""));
         }

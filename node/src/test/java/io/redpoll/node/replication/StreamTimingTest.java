@@ -59,7 +59,7 @@ class StreamTimingTest {
     }
 
     @Test
-    void writesOfOneTurnTravelInOneMessage() {
+    void writesOfOneLoopIterationShareAMessage() {
         try (var first = new TestClient(master.port);
                 var second = new TestClient(master.port)) {
             assertEquals("nil nil", first.call("GET key") + " " + second.call("GET key"));
@@ -103,7 +103,7 @@ class StreamTimingTest {
         for (int i = 0; i < 4; i++) {
             master.call("SETRANGE key" + i + " 4000000 x");
         }
-        var cuts = master.member.data().cuts();
+        var snapshots = master.member.data().snapshots();
         var channel = PeerChannels.anonymous()
                 .forReplication("127.0.0.1", master.port)
                 .build();
@@ -115,10 +115,10 @@ class StreamTimingTest {
             assertTrue(assertDoesNotThrow(() -> unread.read()).getWelcome().getFull());
             var hasTurn = new CompletableFuture<Boolean>();
 
-            connection().execute(() -> hasTurn.complete(assertDoesNotThrow(() -> cuts.awaitTurn(30_000))));
+            connection().execute(() -> hasTurn.complete(assertDoesNotThrow(() -> snapshots.awaitTurn(30_000))));
 
             assertTrue(hasTurn.join());
-            cuts.endTurn();
+            snapshots.endTurn();
         } finally {
             channel.shutdownNow();
         }
@@ -130,7 +130,7 @@ class StreamTimingTest {
         try (var node = new TestNode(directory, Ports.take())) {
             node.replicaOf(master);
             assertEquals("nil", master.call("GET key"));
-            var feed = master.member.feeds().nodes().getLast();
+            var feed = master.member.replicas().nodes().getLast();
 
             betweenTurns(() -> {
                 long blockedAtNs = System.nanoTime();

@@ -72,7 +72,7 @@ class StrictModeTest {
     }
 
     @Test
-    void aWriteIsAcknowledgedAndSeenWhenAReplicaHasItOnDisk() {
+    void writeIsAcknowledgedAndSeenWhenAReplicaHasItOnDisk() {
         try (var writer = new TestClient(master.port);
                 var reader = new TestClient(master.port)) {
             writer.send("SET key value");
@@ -161,7 +161,7 @@ class StrictModeTest {
     }
 
     @Test
-    void aReadWaitsUntilTheReplicaHasConfirmedThatItFollows() {
+    void readWaitsUntilTheReplicaHasConfirmedThatItFollows() {
         try (var client = new TestClient(master.port)) {
             client.send("GET key");
             assertNoReply(client);
@@ -171,7 +171,7 @@ class StrictModeTest {
     }
 
     @Test
-    void aClientThatWasBlockedWaitsForTheWriteThatServesIt() {
+    void clientThatWasBlockedWaitsForTheWriteThatServesIt() {
         try (var waiting = new TestClient(master.port);
                 var writer = new TestClient(master.port)) {
             waiting.send("GET key");
@@ -187,7 +187,7 @@ class StrictModeTest {
     }
 
     @Test
-    void whatWasNotAcknowledgedWhenTheMasterStepsDownEndsWithTheConnection() {
+    void stepDownClosesConnectionsWithUnacknowledgedWrites() {
         try (var writer = new TestClient(master.port);
                 var reader = new TestClient(master.port)) {
             writer.send("SET key value");
@@ -201,7 +201,7 @@ class StrictModeTest {
     }
 
     @Test
-    void aLeavingReplicaIsNotCountedEvenIfAnOlderRequestArrivesLate() {
+    void leavingReplicaIsNotCountedEvenIfAnOlderRequestArrivesLate() {
         assertSentinelsAreRemembered();
         agree(2, 1, "another replica");
         assertTrue(agree(1, 1, replica.nodeId(), "another replica").getNeedsNewVersion());
@@ -211,7 +211,7 @@ class StrictModeTest {
             replica.awaitWrite("value");
             replica.confirmUntil(
                     "both nodes have the write on disk",
-                    () -> master.member.feeds().isAnyNodeAt(master.journal.end())
+                    () -> master.member.replicas().isAnyNodeAt(master.journal.end())
                             && master.journal.file().durable() == master.journal.end());
             assertNoReply(writer);
             agree(3, 1, replica.nodeId());
@@ -220,13 +220,14 @@ class StrictModeTest {
     }
 
     @Test
-    void aReplicaIsAHolderWhenItHasAllEarlierWritesOnDisk() {
+    void replicaIsReportedOnceItHasAllEarlierWritesOnDisk() {
         assertEquals("OK", master.call("CLIENT STRICT off"));
         assertEquals("OK", master.call("SET key value"));
         replica.awaitWrite("value");
         Await.until("the master has the write", () -> agree(1, 1).getHoldersCount() > 0);
         replica.confirmReceived();
-        Await.until("the replica has it in memory", () -> master.member.feeds().isAnyNodeAt(master.journal.end()));
+        Await.until(
+                "the replica has it in memory", () -> master.member.replicas().isAnyNodeAt(master.journal.end()));
         assertEquals(List.of(master.status().getNodeId()), agree(1, 1).getHoldersList());
         replica.confirmUntil(
                 "it is a holder", () -> agree(1, 1).getHoldersList().contains(replica.nodeId()));
@@ -234,7 +235,7 @@ class StrictModeTest {
 
     /// The sentinels may still commit the report, and then elect a replica that lacks the next writes.
     @Test
-    void aMasterThatHasReportedStrictModeOffWaitsForANewVersion() {
+    void masterThatHasReportedStrictModeOffWaitsForANewVersion() {
         assertSentinelsAreRemembered();
         var strict = master.member.strictConfig();
         master.member.configure(StrictConfig.OFF);
@@ -280,7 +281,7 @@ class StrictModeTest {
     /// With `strict-replicas 2`, the sentinels can elect a single node on the other side of a partition. So the
     /// confirmation of one replica is not enough here.
     @Test
-    void aMasterThatIsCutOffFromItsSentinelsNeedsTheNumberThatTheyKnow() {
+    void isolatedMasterNeedsTheReplicaCountThatTheSentinelsKnow() {
         assertSentinelsAreRemembered();
         agree(1, 2, replica.nodeId());
         master.hasSentinels = false;
@@ -323,7 +324,7 @@ class StrictModeTest {
         assertEquals("OK", master.call("SET key value"));
         replica.awaitWrite("value");
         replica.confirmReceived();
-        Await.until("the replica has the write", () -> master.member.feeds().isAnyNodeAt(master.journal.end()));
+        Await.until("the replica has the write", () -> master.member.replicas().isAnyNodeAt(master.journal.end()));
         assertEquals("OK", master.call("FAILOVER TIMEOUT 50"));
         Await.until("it ends", () -> master.member.failover().state() == Failover.State.NO_FAILOVER);
         assertEquals(1, master.status().getPosition().getEpoch());
@@ -332,7 +333,7 @@ class StrictModeTest {
     /// Otherwise the client could write the key at its new master, and MIGRATE could send the old value again after a
     /// failover.
     @Test
-    void aClientIsSentAfterAMovedKeyWhenAReplicaHasItsDeletion() {
+    void redirectForAMovedKeyWaitsUntilAReplicaHasItsDeletion() {
         startInCluster();
         try (var mover = new TestClient(master.port);
                 var client = new TestClient(master.port)) {

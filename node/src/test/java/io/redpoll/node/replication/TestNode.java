@@ -346,8 +346,8 @@ public final class TestNode implements AutoCloseable {
 
     private boolean hasEverything(TestNode master) {
         var id = status().getNodeId();
-        return master.member.feeds().nodes().stream()
-                .anyMatch(feed -> feed.nodeId().equals(id) && feed.received() == master.journal.end());
+        return master.member.replicas().nodes().stream()
+                .anyMatch(replica -> replica.nodeId().equals(id) && replica.received() == master.journal.end());
     }
 
     static void await(String what, BooleanSupplier condition) {

@@ -28,7 +28,7 @@ class ValuesInPartsTest {
                 var b = new TestNode(directory.resolve("b"), Ports.take())) {
             var value = "0123456789".repeat(50);
             for (int size : new int[] {1, 2, 7, 8, 9, 100, 1000}) {
-                a.member.feeds().partBytes(size);
+                a.member.replicas().partBytes(size);
                 a.call("SET before " + value + size);
                 a.call("HSET hash field " + value + " other " + size);
                 b.replicaOf(a);
@@ -49,7 +49,7 @@ class ValuesInPartsTest {
     }
 
     @Test
-    void aReplicaKeepsItsDataAndFunctionsUntilTheNewOnesAreComplete() throws Exception {
+    void replicaKeepsItsDataAndFunctionsUntilTheNewOnesAreComplete() throws Exception {
         try (var master = new FakeMaster();
                 var node = TestServers.start();
                 var peer = new RespClient(node.port())) {
@@ -78,7 +78,7 @@ class ValuesInPartsTest {
     }
 
     @Test
-    void aConnectionMayBreakWithinARecord() throws Exception {
+    void connectionMayBreakWithinARecord() throws Exception {
         try (var master = new FakeMaster();
                 var node = TestServers.start();
                 var peer = new RespClient(node.port())) {

@@ -115,7 +115,7 @@ class ShardRoleTest {
 
     @ParameterizedTest
     @CsvSource({"other, 1", "own, 1", "own, 2"})
-    void theNodeGrantsNoPromise(String shard, long epoch) throws IOException {
+    void nodeGrantsNoPromise(String shard, long epoch) throws IOException {
         acceptMasterMeanwhile(shard, epoch);
         assertFalse(role.promise(PROMISE).getGranted());
         assertEquals("another sentinel", identity.coordinator());

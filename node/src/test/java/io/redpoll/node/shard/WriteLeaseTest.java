@@ -208,7 +208,7 @@ class WriteLeaseTest {
     }
 
     @Test
-    void operatorCanDoWithoutTheLease() {
+    void operatorCanDisableTheLease() {
         var master = new Master(true, "a");
         master.isolate();
         master.pass(60_000);

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 /// mapping between the two is kept for recent offsets.
 ///
 /// The bytes are in pieces outside the heap. A piece is freed when `repl-backlog-size` bytes follow it and every
-/// replica has passed it, so that a replica that lost its connection can continue where it was. [RespReplicas] decides
-/// how far replicas may be behind. If memory is short, [BacklogLimits] apply as well.
+/// replica has passed it, so that a replica that lost its connection can continue where it was. [PsyncReplicas]
+/// decides how far replicas may be behind. If memory is short, [BacklogLimits] apply as well.
 ///
 /// Guarded by this object's monitor. The thread holds the monitor while it copies a record, which is slow if a value is
 /// large. So event loops do not take the monitor, but put their messages into a queue.
@@ -50,10 +50,10 @@ final class CommandStream implements Runnable {
 
     private static final int LARGE_BYTES = 1 << 20;
     private static final long SLEEP_NS = TimeUnit.SECONDS.toNanos(1);
-    private static final int PLACES = 4096;
+    private static final int POSITIONS_MAX = 4096;
 
     /// The heap of a command that waits for the thread.
-    private static final int UNWRITTEN_BYTES = 200;
+    private static final int QUEUED_COMMAND_BYTES = 200;
 
     private static final byte[] GETACK =
             "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -79,20 +79,20 @@ final class CommandStream implements Runnable {
     private final Thread thread;
 
     /// Commands that are not in the journal, until the thread adds them to the stream.
-    private final Queue<ByteBuf> unwritten = new ConcurrentLinkedQueue<>();
+    private final Queue<ByteBuf> queuedCommands = new ConcurrentLinkedQueue<>();
 
-    private final HeapAccount unwrittenHeap = HeapBudget.CLIENTS.open(HeapBudget.CLIENTS.bytesMax() / 5);
+    private final HeapAccount queuedHeap = HeapBudget.CLIENTS.open(HeapBudget.CLIENTS.bytesMax() / 5);
 
     // Written under the monitor.
     private volatile boolean isUnused = true;
     private volatile boolean ended;
 
     // Guarded by the monitor.
-    private final List<RespReplica> replicas = new ArrayList<>();
+    private final List<PsyncReplica> replicas = new ArrayList<>();
     private final List<Joining> joining = new ArrayList<>();
-    private final long[] offsets = new long[PLACES];
-    private final long[] positions = new long[PLACES];
-    private long places;
+    private final long[] offsets = new long[POSITIONS_MAX];
+    private final long[] positions = new long[POSITIONS_MAX];
+    private long positionCount;
     private Piece first;
     private Piece last;
     private long end;
@@ -101,7 +101,7 @@ final class CommandStream implements Runnable {
     private long largeEnd;
     private long acknowledgementsWantedAt;
 
-    private record Joining(RespReplica replica, long position) {}
+    private record Joining(PsyncReplica replica, long position) {}
 
     /// Some bytes of the stream. Only the last piece grows.
     private static final class Piece {
@@ -121,11 +121,11 @@ final class CommandStream implements Runnable {
     }
 
     /// A replica's position in the stream. Guarded by the stream's monitor.
-    static final class Place {
+    static final class Cursor {
         private Piece piece;
         private int at;
 
-        private Place(Piece piece, int at) {
+        private Cursor(Piece piece, int at) {
             this.piece = piece;
             this.at = at;
         }
@@ -147,7 +147,7 @@ final class CommandStream implements Runnable {
         this.end = position;
         this.first = new Piece(end);
         this.last = first;
-        note();
+        recordPosition();
         this.thread = Thread.ofPlatform().name("replica-stream").daemon().unstarted(this);
     }
 
@@ -167,22 +167,22 @@ final class CommandStream implements Runnable {
     /// replica gets the offset when the stream reaches it.
     ///
     /// @return false if the stream has ended
-    synchronized boolean join(RespReplica replica, long from) {
+    synchronized boolean join(PsyncReplica replica, long from) {
         if (ended) {
             return false;
         }
         leave(replica);
         joining.add(new Joining(replica, from));
         isUnused = false;
-        admit(position);
+        startJoiningReplicas(position);
         return true;
     }
 
     /// Resumes the stream of a replica after an offset.
     ///
     /// @return false if the bytes after it are not in memory any more, or do not exist yet
-    synchronized boolean resume(RespReplica replica, String ofId, long offset) {
-        if (ended || !id.equals(ofId) || offset < first.start || offset > end) {
+    synchronized boolean resume(PsyncReplica replica, String replicationId, long offset) {
+        if (ended || !id.equals(replicationId) || offset < first.start || offset > end) {
             return false;
         }
         var piece = first;
@@ -191,15 +191,15 @@ final class CommandStream implements Runnable {
         }
         replicas.add(replica);
         isUnused = false;
-        replica.begin(new Place(piece, (int) (offset - piece.start)));
+        replica.begin(new Cursor(piece, (int) (offset - piece.start)));
         return true;
     }
 
-    synchronized void leave(RespReplica replica) {
+    synchronized void leave(PsyncReplica replica) {
         replicas.remove(replica);
         joining.removeIf(each -> each.replica == replica);
         isUnused = replicas.isEmpty() && joining.isEmpty();
-        dropPassed(0);
+        freeSentPieces(0);
     }
 
     boolean isUnused() {
@@ -208,28 +208,28 @@ final class CommandStream implements Runnable {
 
     /// Returns up to `bytesMax` bytes from a replica's position, and advances that position; null if there are no new
     /// bytes. The caller must release the buffer.
-    synchronized @Nullable ByteBuf take(Place place, int bytesMax) {
-        var piece = place.piece;
+    synchronized @Nullable ByteBuf take(Cursor cursor, int bytesMax) {
+        var piece = cursor.piece;
         var next = piece.next;
-        if (place.at == piece.bytes.writerIndex() && next != null) {
+        if (cursor.at == piece.bytes.writerIndex() && next != null) {
             piece = next;
-            place.piece = piece;
-            place.at = 0;
+            cursor.piece = piece;
+            cursor.at = 0;
         }
-        int length = Math.min(bytesMax, piece.bytes.writerIndex() - place.at);
+        int length = Math.min(bytesMax, piece.bytes.writerIndex() - cursor.at);
         if (length == 0 || ended) {
             return null;
         }
-        var taken = piece.bytes.retainedSlice(place.at, length);
-        place.at += length;
+        var taken = piece.bytes.retainedSlice(cursor.at, length);
+        cursor.at += length;
         return taken;
     }
 
     /// How many bytes a replica's position is behind the end of the stream. The largest record is not counted, so that
     /// a single value larger than `client-output-buffer-limit` does not make a replica count as slow.
-    synchronized long behind(Place place) {
-        long behind = unsentBytes(place);
-        return place.offset() < largeEnd ? Math.max(0, behind - largeBytes) : behind;
+    synchronized long behind(Cursor cursor) {
+        long behind = unsentBytes(cursor);
+        return cursor.offset() < largeEnd ? Math.max(0, behind - largeBytes) : behind;
     }
 
     synchronized long end() {
@@ -243,8 +243,8 @@ final class CommandStream implements Runnable {
 
     /// The journal position that corresponds to an offset in the stream; 0 if it is no longer known.
     synchronized long positionAt(long offset) {
-        for (long i = places - 1; i >= Math.max(0, places - PLACES); i--) {
-            int index = (int) (i % PLACES);
+        for (long i = positionCount - 1; i >= Math.max(0, positionCount - POSITIONS_MAX); i--) {
+            int index = (int) (i % POSITIONS_MAX);
             if (offsets[index] <= offset) {
                 return positions[index];
             }
@@ -256,14 +256,14 @@ final class CommandStream implements Runnable {
     ///
     /// @param command the encoded command; the stream releases it, and drops it if too many are waiting
     void add(ByteBuf command) {
-        if (unwrittenHeap.usedBytes() >= unwrittenHeap.bytesMax()) {
+        if (queuedHeap.usedBytes() >= queuedHeap.bytesMax()) {
             command.release();
             return;
         }
-        unwrittenHeap.charge(UNWRITTEN_BYTES);
-        unwritten.add(command);
+        queuedHeap.charge(QUEUED_COMMAND_BYTES);
+        queuedCommands.add(command);
         if (ended) {
-            dropUnwritten();
+            dropQueued();
         } else {
             reader.wake();
         }
@@ -274,37 +274,37 @@ final class CommandStream implements Runnable {
         add(Unpooled.directBuffer(command.length).writeBytes(command));
     }
 
-    private @Nullable ByteBuf pollUnwritten() {
-        var command = unwritten.poll();
+    private @Nullable ByteBuf pollQueued() {
+        var command = queuedCommands.poll();
         if (command != null) {
-            unwrittenHeap.release(UNWRITTEN_BYTES);
+            queuedHeap.release(QUEUED_COMMAND_BYTES);
         }
         return command;
     }
 
-    private void dropUnwritten() {
-        for (var command = pollUnwritten(); command != null; command = pollUnwritten()) {
+    private void dropQueued() {
+        for (var command = pollQueued(); command != null; command = pollQueued()) {
             command.release();
         }
     }
 
-    private synchronized boolean writeOn() {
-        boolean isAny = false;
+    private synchronized boolean appendQueuedCommands() {
+        boolean hasAppended = false;
         long endMax = end + LARGE_BYTES;
-        for (var command = pollUnwritten(); command != null; command = pollUnwritten()) {
+        for (var command = pollQueued(); command != null; command = pollQueued()) {
             if (!isUnused) {
                 append(command.memoryAddress() + command.readerIndex(), command.readableBytes());
-                isAny = true;
+                hasAppended = true;
             }
             command.release();
             if (end >= endMax) {
                 break;
             }
         }
-        if (isAny) {
-            note();
+        if (hasAppended) {
+            recordPosition();
         }
-        return isAny;
+        return hasAppended;
     }
 
     /// Asks all replicas for their offset, once everything up to a position of the journal was sent to them.
@@ -325,15 +325,15 @@ final class CommandStream implements Runnable {
     public void run() {
         try {
             while (!isOver()) {
-                boolean isAny = readOn();
-                isAny |= writeOn();
+                boolean hasAppended = readJournal();
+                hasAppended |= appendQueuedCommands();
                 freeMemory();
-                if (isAny) {
-                    sendOn();
+                if (hasAppended) {
+                    sendPending();
                 } else if (reader.isLost()) {
                     end("the journal was reset, or the replica is too slow");
                 } else {
-                    reader.await(SLEEP_NS, () -> !unwritten.isEmpty());
+                    reader.await(SLEEP_NS, () -> !queuedCommands.isEmpty());
                 }
             }
         } catch (RuntimeException e) {
@@ -344,13 +344,13 @@ final class CommandStream implements Runnable {
         }
     }
 
-    private boolean readOn() {
+    private boolean readJournal() {
         boolean found = reader.poll(BATCH_BYTES);
         if (reader.length() < LARGE_BYTES) {
             copyRecords();
             return found;
         }
-        dropPassed(reader.length());
+        freeSentPieces(reader.length());
         throttle.await(reader.length());
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
             if (room.tryRenew(reader.length())) {
@@ -366,40 +366,40 @@ final class CommandStream implements Runnable {
         long from = reader.position();
         long address = reader.address();
         for (int at = 0; at < reader.length() && !ended; at += Frame.size(address + at)) {
-            admit(from + at);
+            startJoiningReplicas(from + at);
             text.write(address + at, sink);
             noteLarge(Frame.length(address + at));
         }
         position = reader.end();
-        admit(position);
+        startJoiningReplicas(position);
         if (reader.length() > 0) {
-            note();
+            recordPosition();
         }
         if (acknowledgementsWantedAt > 0 && acknowledgementsWantedAt <= position) {
             acknowledgementsWantedAt = 0;
             append(GETACK);
-            note();
+            recordPosition();
         }
     }
 
     /// Frees the pieces that are not needed any more. If memory is short, disconnects slow replicas.
     private void freeMemory() {
-        dropPassed(0);
+        freeSentPieces(0);
         boolean isGraceOver = limits.isGraceOver(clock.nowNs());
         long lagMax = limits.lagBytesMax();
         if (lagMax == Long.MAX_VALUE) {
             return;
         }
         for (var replica : all()) {
-            var place = replica.place();
-            if (place != null && (isGraceOver ? unsentBytes(place) : behind(place)) > lagMax) {
+            var cursor = replica.cursor();
+            if (cursor != null && (isGraceOver ? unsentBytes(cursor) : behind(cursor)) > lagMax) {
                 replica.end("it is too far behind for the memory that is left");
             }
         }
     }
 
-    private synchronized long unsentBytes(Place place) {
-        return end - place.offset();
+    private synchronized long unsentBytes(Cursor cursor) {
+        return end - cursor.offset();
     }
 
     private void noteLarge(int bytes) {
@@ -411,20 +411,20 @@ final class CommandStream implements Runnable {
 
     /// Starts to send the stream to the replicas that were waiting for this position. The next record repeats SELECT,
     /// because these replicas do not know which database is selected.
-    private void admit(long at) {
+    private void startJoiningReplicas(long at) {
         for (var each : List.copyOf(joining)) {
             if (each.position <= at) {
                 joining.remove(each);
                 replicas.add(each.replica);
                 text.begin();
-                each.replica.begin(new Place(last, last.bytes.writerIndex()));
+                each.replica.begin(new Cursor(last, last.bytes.writerIndex()));
             }
         }
     }
 
     private void append(byte[] bytes) {
         for (int done = 0; done < bytes.length; ) {
-            var piece = withRoom();
+            var piece = writablePiece();
             int length = Math.min(bytes.length - done, piece.bytes.writableBytes());
             piece.bytes.writeBytes(bytes, done, length);
             done += length;
@@ -434,7 +434,7 @@ final class CommandStream implements Runnable {
 
     private void append(long address, int bytes) {
         for (int done = 0; done < bytes; ) {
-            var piece = withRoom();
+            var piece = writablePiece();
             int length = Math.min(bytes - done, piece.bytes.writableBytes());
             int to = piece.bytes.writerIndex();
             Memory.copy(address + done, piece.bytes.memoryAddress() + to, length);
@@ -444,7 +444,7 @@ final class CommandStream implements Runnable {
         }
     }
 
-    private Piece withRoom() {
+    private Piece writablePiece() {
         var piece = last;
         if (!piece.bytes.isWritable()) {
             piece = new Piece(end);
@@ -455,15 +455,15 @@ final class CommandStream implements Runnable {
     }
 
     /// Records which journal position corresponds to the current end of the stream.
-    private void note() {
-        int index = (int) (places % PLACES);
+    private void recordPosition() {
+        int index = (int) (positionCount % POSITIONS_MAX);
         offsets[index] = end;
         positions[index] = position;
-        places++;
+        positionCount++;
     }
 
     /// @param neededBytes memory that is about to be filled
-    private synchronized void dropPassed(long neededBytes) {
+    private synchronized void freeSentPieces(long neededBytes) {
         if (ended || first.next == null) {
             return;
         }
@@ -476,27 +476,27 @@ final class CommandStream implements Runnable {
 
     private boolean isNeeded(Piece piece) {
         for (var replica : replicas) {
-            var place = replica.place();
-            if (place != null && place.piece == piece) {
+            var cursor = replica.cursor();
+            if (cursor != null && cursor.piece == piece) {
                 return true;
             }
         }
         return false;
     }
 
-    private void sendOn() {
+    private void sendPending() {
         for (var replica : all()) {
-            replica.sendOn();
+            replica.sendPending();
         }
     }
 
-    synchronized List<RespReplica> all() {
+    synchronized List<PsyncReplica> all() {
         return List.copyOf(replicas);
     }
 
     /// Ends the stream and disconnects all replicas, because the data from now on has another history.
     void end(String reason) {
-        List<RespReplica> left;
+        List<PsyncReplica> left;
         synchronized (this) {
             if (ended) {
                 return;
@@ -511,7 +511,7 @@ final class CommandStream implements Runnable {
 
     private synchronized void close() {
         reader.close();
-        dropUnwritten();
+        dropQueued();
         for (@Nullable Piece piece = first; piece != null; piece = piece.next) {
             piece.bytes.release();
         }

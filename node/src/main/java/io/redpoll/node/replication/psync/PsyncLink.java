@@ -66,7 +66,7 @@ final class PsyncLink implements MasterLink {
     /// enough.
     private static final String VALKEY_VERSION = "9.0.0";
 
-    private final RedisMasters shared;
+    private final RedisMasters masters;
     private final LocalData data;
     private final DataLossPolicy dataLoss;
     private final Thread thread;
@@ -109,10 +109,10 @@ final class PsyncLink implements MasterLink {
 
     /// @param caughtUp whether the data here is complete, though possibly old
     /// @param position the position up to which this node has the data of a Redis server
-    PsyncLink(RedisMasters shared, Master master, boolean caughtUp, RedisPosition position, DataLossPolicy dataLoss) {
+    PsyncLink(RedisMasters masters, Master master, boolean caughtUp, RedisPosition position, DataLossPolicy dataLoss) {
         this.dataLoss = dataLoss;
-        this.shared = shared;
-        this.data = shared.data();
+        this.masters = masters;
+        this.data = masters.data();
         this.master = master;
         this.isNamedAnew = master.mayReplace();
         this.caughtUp = caughtUp;
@@ -120,7 +120,7 @@ final class PsyncLink implements MasterLink {
         this.replicationId = position.replicationId();
         this.hasMasterData = position.isKnown();
         this.epoch = data.journal().epochs().epoch();
-        this.client = shared.client();
+        this.client = masters.client();
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
         this.heardAtNs = data.time().nowNs();
         this.downSinceNs = heardAtNs;
@@ -148,7 +148,7 @@ final class PsyncLink implements MasterLink {
         if (isInterrupted) {
             Thread.currentThread().interrupt();
         }
-        shared.stopped(position);
+        masters.stopped(position);
     }
 
     private void closeConnection() {
@@ -166,7 +166,7 @@ final class PsyncLink implements MasterLink {
                 try {
                     follow();
                 } catch (SocketTimeoutException e) {
-                    warnOnce("no data from it for " + shared.config().timeoutSeconds() + " s");
+                    warnOnce("no data from it for " + masters.config().timeoutSeconds() + " s");
                 } catch (IOException e) {
                     warnOnce(ErrorText.of(e));
                 } catch (RuntimeException e) {
@@ -217,51 +217,51 @@ final class PsyncLink implements MasterLink {
 
     /// Connects and replicates until the connection fails, so it always ends with an exception.
     private void follow() throws IOException, InterruptedException {
-        var config = shared.config();
+        var config = masters.config();
         int timeoutMs = (int) Math.min(Integer.MAX_VALUE, TimeUnit.SECONDS.toMillis(config.timeoutSeconds()));
         retryMs = Math.min(RETRY_MS_MAX, retryMs * 2);
-        var plain = new OutgoingSocket();
-        socket = plain;
+        var plainSocket = new OutgoingSocket();
+        socket = plainSocket;
         if (stopped) {
             return;
         }
-        try (var open =
-                new MasterConnection(plain, master, config, shared.tls(), Math.min(CONNECT_MS_MAX, timeoutMs))) {
-            var kind = open.ask("REPLCONF", SyncCommands.HAS_KEYS, "1");
+        try (var connection =
+                new MasterConnection(plainSocket, master, config, masters.tls(), Math.min(CONNECT_MS_MAX, timeoutMs))) {
+            var kind = connection.ask("REPLCONF", SyncCommands.HAS_KEYS, "1");
             if (kind.startsWith("+") || kind.endsWith(SyncCommands.NO_KEYS)) {
-                shared.switchToGrpc(this, kind.startsWith("+"));
+                masters.switchToGrpc(this, kind.startsWith("+"));
                 throw new IOException("it is a Redpoll node now, switching to gRPC");
             }
-            introduce(open, config);
-            open.timeoutMs(timeoutMs);
-            synchronize(open);
-            var acknowledging = Thread.ofVirtual().name("master-ack").start(() -> acknowledge(open));
+            handshake(connection, config);
+            connection.timeoutMs(timeoutMs);
+            synchronize(connection);
+            var acknowledging = Thread.ofVirtual().name("master-ack").start(() -> acknowledge(connection));
             try {
-                receive(open);
+                receive(connection);
             } finally {
                 acknowledging.interrupt(); // it would keep the connection's buffers for another second
             }
         }
     }
 
-    private void introduce(MasterConnection open, ReplicationConfig config) throws IOException {
-        open.ask("REPLCONF", "listening-port", Integer.toString(shared.port()));
+    private void handshake(MasterConnection connection, ReplicationConfig config) throws IOException {
+        connection.ask("REPLCONF", "listening-port", Integer.toString(masters.port()));
         if (!config.announceHost().isEmpty()) {
-            open.ask("REPLCONF", "ip-address", config.announceHost());
+            connection.ask("REPLCONF", "ip-address", config.announceHost());
         }
-        open.ask("REPLCONF", "capa", "eof", "capa", "psync2");
-        open.ask("REPLCONF", "version", VALKEY_VERSION); // Redis refuses this option
+        connection.ask("REPLCONF", "capa", "eof", "capa", "psync2");
+        connection.ask("REPLCONF", "version", VALKEY_VERSION); // Redis refuses this option
     }
 
     /// Asks for the commands that are missing here. If the master does not have them any more, asks for all data.
-    private void synchronize(MasterConnection open) throws IOException, InterruptedException {
+    private void synchronize(MasterConnection connection) throws IOException, InterruptedException {
         var known = position;
         var reply = known.isKnown()
-                ? open.ask("PSYNC", known.replicationId(), Long.toString(known.offset() + 1))
-                : open.ask("PSYNC", "?", "-1");
+                ? connection.ask("PSYNC", known.replicationId(), Long.toString(known.offset() + 1))
+                : connection.ask("PSYNC", "?", "-1");
         var words = reply.split(" ", -1);
         if (words[0].equals("+CONTINUE") && known.isKnown()) {
-            position = words.length > 1 ? known.under(words[1]) : known;
+            position = words.length > 1 ? known.withReplicationId(words[1]) : known;
             LOG.log(
                     Level.INFO,
                     "MASTER <-> REPLICA sync: {0} accepted a partial resynchronization from offset {1}",
@@ -271,7 +271,7 @@ final class PsyncLink implements MasterLink {
             link = FeedReceiver.Link.SYNC;
             syncBytes = 0;
             LOG.log(Level.INFO, "MASTER <-> REPLICA sync: full resynchronization from {0} with PSYNC", master);
-            replaceAll(open, new RedisPosition(words[1], Long.parseLong(words[2]), 0));
+            replaceAll(connection, new RedisPosition(words[1], Long.parseLong(words[2]), 0));
             linked();
         } else {
             throw new IOException(reply.startsWith("-") ? "PSYNC was refused: " + reply.substring(1) : reply);
@@ -294,24 +294,24 @@ final class PsyncLink implements MasterLink {
 
     /// Receives an RDB file, loads it next to the current data, and then replaces the current data. If there is no
     /// memory for both, deletes the current data and loads the file again.
-    private void replaceAll(MasterConnection open, RedisPosition next) throws IOException, InterruptedException {
+    private void replaceAll(MasterConnection connection, RedisPosition next) throws IOException, InterruptedException {
         fullRetryMs = Math.clamp(fullRetryMs * 2, RETRY_MS_MAX, FULL_RETRY_MS_MAX);
         var path = data.recovery().receivedRdb();
         var database = new AtomicInteger();
         try {
-            receiveFile(open, path);
-            var alive = Thread.ofVirtual().name("master-ack").start(() -> showLife(open));
-            var fresh = data.recovery().newKeyspace();
+            receiveFile(connection, path);
+            var heartbeats = Thread.ofVirtual().name("master-ack").start(() -> sendHeartbeats(connection));
+            var newKeyspace = data.recovery().newKeyspace();
             try {
-                if (!replaceAll(path, fresh, next, database::set)) {
+                if (!replaceAll(path, newKeyspace, next, database::set)) {
                     throw new IOException("replication was ended");
                 }
             } finally {
-                fresh.close();
-                alive.interrupt();
+                newKeyspace.close();
+                heartbeats.interrupt();
             }
         } finally {
-            shared.disk().delete(path);
+            masters.disk().delete(path);
         }
         position = next.after(0, database.get());
         LOG.log(Level.INFO, "MASTER <-> REPLICA sync: {0} keys as of offset {1} of {2}", new Object[] {
@@ -320,37 +320,38 @@ final class PsyncLink implements MasterLink {
     }
 
     /// @return false if it was cancelled, so that nothing was changed
-    private boolean replaceAll(Path path, Keyspace fresh, RedisPosition next, IntConsumer database)
+    private boolean replaceAll(Path path, Keyspace newKeyspace, RedisPosition next, IntConsumer database)
             throws IOException, InterruptedException {
         boolean[] isFull = {false};
-        BooleanSupplier givenUp = () -> {
+        BooleanSupplier isCancelled = () -> {
             // An empty file must reach the check for a master that has lost its data.
-            isFull[0] = !data.recovery().hasRoomFor(0) && hasKeys(fresh);
+            isFull[0] = !data.recovery().hasRoomFor(0) && hasKeys(newKeyspace);
             return stopped || isFull[0];
         };
         List<byte[]> libraries;
-        fresh.loadLimit().beginReplication();
+        newKeyspace.loadLimit().beginReplication();
         try {
-            libraries = data.recovery().loadReceived(path, fresh, givenUp, database);
+            libraries = data.recovery().loadReceived(path, newKeyspace, isCancelled, database);
         } catch (IOException | ReplicaFullException e) {
-            if (!isFull[0] && !fresh.loadLimit().isExceeded()) {
+            if (!isFull[0] && !newKeyspace.loadLimit().isExceeded()) {
                 throw e;
             }
-            fresh.deleteAll();
-            fresh.loadLimit().beginReplication();
-            return new DataReplacement(data, fresh, newEpoch())
+            newKeyspace.deleteAll();
+            newKeyspace.loadLimit().beginReplication();
+            return new DataReplacement(data, newKeyspace, newEpoch())
                     .runAfterDeletion(
-                            () -> data.recovery().loadReceived(path, fresh, () -> false, database), () -> stopped);
+                            () -> data.recovery().loadReceived(path, newKeyspace, () -> false, database),
+                            () -> stopped);
         }
-        requireData(fresh, libraries, next);
-        return new DataReplacement(data, fresh, newEpoch()).run(libraries, () -> stopped);
+        requireData(newKeyspace, libraries, next);
+        return new DataReplacement(data, newKeyspace, newEpoch()).run(libraries, () -> stopped);
     }
 
-    private void receiveFile(MasterConnection open, Path path) throws IOException {
-        shared.disk().delete(path);
-        try (var file = shared.disk().append(path);
+    private void receiveFile(MasterConnection connection, Path path) throws IOException {
+        masters.disk().delete(path);
+        try (var file = masters.disk().append(path);
                 var out = new BufferedOutputStream(counting(Channels.newOutputStream(file)), PART_BYTES)) {
-            SnapshotTransfer.copy(open.in(), out);
+            SnapshotTransfer.copy(connection.in(), out);
         }
     }
 
@@ -370,9 +371,9 @@ final class PsyncLink implements MasterLink {
 
     /// Protects this node's data from an empty master, which may have lost its data in a restart. The check does not
     /// apply if an operator has just named the master.
-    private void requireData(Keyspace fresh, List<byte[]> libraries, RedisPosition next)
+    private void requireData(Keyspace newKeyspace, List<byte[]> libraries, RedisPosition next)
             throws IOException, InterruptedException {
-        boolean isEmpty = libraries.isEmpty() && !hasKeys(fresh);
+        boolean isEmpty = libraries.isEmpty() && !hasKeys(newKeyspace);
         if (isEmpty
                 && !mayReplace()
                 && data.keys() > 0
@@ -397,20 +398,20 @@ final class PsyncLink implements MasterLink {
     ///
     /// @return a task that begins this epoch in the journal
     private Runnable newEpoch() throws IOException {
-        long begun = shared.nextEpoch();
-        var coordinator = shared.promise(begun);
+        long newEpoch = masters.nextEpoch();
+        var coordinator = masters.promise(newEpoch);
         return () -> {
             var journal = data.journal();
             journal.resetTo(journal.end(), EpochTable.EMPTY);
-            journal.begin(begun, coordinator);
-            epoch = begun;
+            journal.begin(newEpoch, coordinator);
+            epoch = newEpoch;
         };
     }
 
-    private void receive(MasterConnection open) throws IOException, InterruptedException {
+    private void receive(MasterConnection connection) throws IOException, InterruptedException {
         var part = new byte[PART_BYTES];
         while (!stopped) {
-            int read = open.in().read(part);
+            int read = connection.in().read(part);
             if (read < 0) {
                 throw new EOFException("the master closed the connection");
             }
@@ -423,7 +424,7 @@ final class PsyncLink implements MasterLink {
             data.keyspace().afterReplicatedWrite();
             position = position.after(openBefore + done - client.openBytes(), client.database());
             if (client.takeAcknowledgementWanted()) {
-                sendAcknowledgement(open);
+                sendAcknowledgement(connection);
             }
         }
     }
@@ -446,10 +447,10 @@ final class PsyncLink implements MasterLink {
     }
 
     /// Sends heartbeats while data is being loaded, because nothing else is sent then.
-    private void showLife(MasterConnection open) {
+    private void sendHeartbeats(MasterConnection connection) {
         try {
             while (!Thread.currentThread().isInterrupted()) {
-                open.sendSignOfLife();
+                connection.sendSignOfLife();
                 data.time().parkNs(this, ACKNOWLEDGE_NS);
             }
         } catch (IOException e) {
@@ -457,10 +458,10 @@ final class PsyncLink implements MasterLink {
         }
     }
 
-    private void acknowledge(MasterConnection open) {
+    private void acknowledge(MasterConnection connection) {
         try {
             while (!Thread.currentThread().isInterrupted()) {
-                sendAcknowledgement(open);
+                sendAcknowledgement(connection);
                 data.time().parkNs(this, ACKNOWLEDGE_NS);
             }
         } catch (IOException e) {
@@ -468,13 +469,13 @@ final class PsyncLink implements MasterLink {
         }
     }
 
-    private void sendAcknowledgement(MasterConnection open) throws IOException {
+    private void sendAcknowledgement(MasterConnection connection) throws IOException {
         var offset = Long.toString(position.offset());
         long durable = durableOffset();
         if (durable > 0) {
-            open.send("REPLCONF", "ACK", offset, "FACK", Long.toString(durable));
+            connection.send("REPLCONF", "ACK", offset, "FACK", Long.toString(durable));
         } else {
-            open.send("REPLCONF", "ACK", offset);
+            connection.send("REPLCONF", "ACK", offset);
         }
     }
 

@@ -4,8 +4,8 @@ import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.replay.MasterStreamApplier;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.DataLossPolicy;
-import io.redpoll.node.replication.stream.Feeds;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.replication.stream.MasterLink;
 import io.redpoll.node.shard.EpochTables;
@@ -45,9 +45,9 @@ public final class RedisMasters implements AutoCloseable {
     private final TlsContext tls;
     private final Disk disk;
     private final RandomGenerator random;
-    private final Feeds feeds;
+    private final ConnectedReplicas replicas;
     private final BooleanSupplier isMonitoredReplica;
-    private final BiConsumer<MasterLink, Master> found;
+    private final BiConsumer<MasterLink, Master> onOtherProtocol;
 
     private volatile long nextSwitchNs;
     private @Nullable MasterStreamApplier client;
@@ -58,8 +58,8 @@ public final class RedisMasters implements AutoCloseable {
     private EpochTable epochs = EpochTable.EMPTY;
     private long end;
 
-    /// @param found called on a separate thread with a link that must be replaced, because the master needs the other
-    ///     protocol (gRPC or PSYNC)
+    /// @param onOtherProtocol called on a separate thread with a link that must be replaced, because the master
+    ///     needs the other protocol (gRPC or PSYNC)
     public RedisMasters(
             LocalData data,
             NodeIdentity identity,
@@ -68,9 +68,9 @@ public final class RedisMasters implements AutoCloseable {
             TlsContext tls,
             Disk disk,
             RandomGenerator random,
-            Feeds feeds,
+            ConnectedReplicas replicas,
             BooleanSupplier isMonitoredReplica,
-            BiConsumer<MasterLink, Master> found) {
+            BiConsumer<MasterLink, Master> onOtherProtocol) {
         this.data = data;
         this.identity = identity;
         this.port = port;
@@ -78,9 +78,9 @@ public final class RedisMasters implements AutoCloseable {
         this.tls = tls;
         this.disk = disk;
         this.random = random;
-        this.feeds = feeds;
+        this.replicas = replicas;
         this.isMonitoredReplica = isMonitoredReplica;
-        this.found = found;
+        this.onOtherProtocol = onOtherProtocol;
         this.nextSwitchNs = data.time().nowNs();
     }
 
@@ -118,7 +118,7 @@ public final class RedisMasters implements AutoCloseable {
 
     /// On another thread, because stopping a link waits for the link's own thread.
     private void replace(MasterLink link, Master master) {
-        Thread.ofVirtual().name("master-link").start(() -> found.accept(link, master));
+        Thread.ofVirtual().name("master-link").start(() -> onOtherProtocol.accept(link, master));
     }
 
     /// Called when a link has ended at this position.
@@ -126,7 +126,7 @@ public final class RedisMasters implements AutoCloseable {
         position = last;
         epochs = data.journal().epochs();
         end = data.journal().end();
-        feeds.endAll("the master of this node changes");
+        replicas.endAll("the master of this node changes");
     }
 
     /// The client that runs the master's commands. All links share it, one link at a time.

@@ -13,7 +13,7 @@ record RedisPosition(String replicationId, long offset, int database) {
     }
 
     /// The same offset, after a new master has continued the history under its own id.
-    RedisPosition under(String id) {
+    RedisPosition withReplicationId(String id) {
         return new RedisPosition(id, offset, database);
     }
 

@@ -34,17 +34,17 @@ public final class SyncCommands implements Family {
     /// The maximum size of a host name including the terminating NUL, as in Redis (anet.h, NET_HOST_STR_LEN).
     private static final int HOST_BYTES = 256;
 
-    private final RespReplicas replicas;
+    private final PsyncReplicas replicas;
     private final LocalData data;
     private final MasterState masterState;
-    private final BooleanSupplier hasWholeData;
+    private final BooleanSupplier hasAllData;
 
-    /// @param hasWholeData whether this node is the master, or a replica that is connected to the master
-    public SyncCommands(RespReplicas replicas, LocalData data, MasterState masterState, BooleanSupplier hasWholeData) {
+    /// @param hasAllData whether this node is the master, or a replica that is connected to the master
+    public SyncCommands(PsyncReplicas replicas, LocalData data, MasterState masterState, BooleanSupplier hasAllData) {
         this.replicas = replicas;
         this.data = data;
         this.masterState = masterState;
-        this.hasWholeData = hasWholeData;
+        this.hasAllData = hasAllData;
     }
 
     @Override
@@ -87,7 +87,7 @@ public final class SyncCommands implements Family {
     }
 
     private void requireLink() {
-        if (!hasWholeData.getAsBoolean()) {
+        if (!hasAllData.getAsBoolean()) {
             throw CommandException.NO_MASTER_LINK;
         }
     }

@@ -16,7 +16,7 @@ public final class DataReplacement {
     private static final long TURN_MS = 50;
 
     private final LocalData data;
-    private final Keyspace fresh;
+    private final Keyspace newKeyspace;
     private final Runnable resetJournal;
 
     /// Loads the new keys.
@@ -26,24 +26,24 @@ public final class DataReplacement {
         List<byte[]> run() throws IOException;
     }
 
-    /// @param fresh the new keys; it contains the old ones afterwards
+    /// @param newKeyspace the new keys; it contains the old ones afterwards
     /// @param resetJournal run at the moment of the replacement, with all slots locked
-    public DataReplacement(LocalData data, Keyspace fresh, Runnable resetJournal) {
+    public DataReplacement(LocalData data, Keyspace newKeyspace, Runnable resetJournal) {
         this.data = data;
-        this.fresh = fresh;
+        this.newKeyspace = newKeyspace;
         this.resetJournal = resetJournal;
     }
 
     /// Replaces all keys, all function libraries and the journal's position at one moment.
     ///
     /// @param libraries the texts of the new libraries of functions
-    /// @param givenUp asked repeatedly while this method waits for a running snapshot; if it returns true, the
+    /// @param isCancelled asked repeatedly while this method waits for a running snapshot; if it returns true, the
     ///     replacement is cancelled
     /// @return false if it was cancelled, so that nothing was changed
     /// @throws IllegalStateException if a library cannot be loaded: nothing was changed
-    public boolean run(List<byte[]> libraries, BooleanSupplier givenUp) throws InterruptedException {
+    public boolean run(List<byte[]> libraries, BooleanSupplier isCancelled) throws InterruptedException {
         var replacementOfLibraries = replacementOf(libraries);
-        if (!awaitTurn(givenUp)) {
+        if (!awaitTurn(isCancelled)) {
             return false;
         }
         end(replace(replacementOfLibraries));
@@ -54,8 +54,9 @@ public final class DataReplacement {
     /// before it loads the new.
     ///
     /// @throws IllegalStateException if the new data cannot be loaded: see [Recovery#restoreDeletedData()]
-    public boolean runAfterDeletion(Loading loading, BooleanSupplier givenUp) throws IOException, InterruptedException {
-        if (!awaitTurn(givenUp)) {
+    public boolean runAfterDeletion(Loading loading, BooleanSupplier isCancelled)
+            throws IOException, InterruptedException {
+        if (!awaitTurn(isCancelled)) {
             return false;
         }
         LOG.info("Not enough memory for old and new data: deleting the old data first. Clients get LOADING meanwhile");
@@ -67,7 +68,7 @@ public final class DataReplacement {
                 replacementOfLibraries = replacementOf(loading.run());
             } catch (IOException | RuntimeException e) {
                 failure[0] = e;
-                fresh.deleteAll();
+                newKeyspace.deleteAll();
                 data.recovery().restoreDeletedData();
                 data.observers().dataReplaced();
                 return;
@@ -82,10 +83,10 @@ public final class DataReplacement {
     }
 
     /// Waits until no snapshot is in progress, and keeps others from beginning.
-    private boolean awaitTurn(BooleanSupplier givenUp) throws InterruptedException {
+    private boolean awaitTurn(BooleanSupplier isCancelled) throws InterruptedException {
         data.rewriter().cancel();
-        while (!data.cuts().awaitTurn(TURN_MS)) {
-            if (givenUp.getAsBoolean()) {
+        while (!data.snapshots().awaitTurn(TURN_MS)) {
+            if (isCancelled.getAsBoolean()) {
                 return false;
             }
             data.rewriter().cancel();
@@ -95,9 +96,9 @@ public final class DataReplacement {
 
     private @Nullable Rewrite replace(Runnable replacementOfLibraries) {
         @Nullable Rewrite[] begun = {null};
-        data.cuts().beginApplying();
+        data.snapshots().beginApplying();
         try {
-            data.keyspace().swapWith(fresh, () -> {
+            data.keyspace().swapWith(newKeyspace, () -> {
                 data.keyspace().countChange();
                 replacementOfLibraries.run();
                 resetJournal.run();
@@ -106,14 +107,14 @@ public final class DataReplacement {
             });
             data.observers().dataReplaced();
         } finally {
-            data.cuts().endApplying();
+            data.snapshots().endApplying();
         }
         return begun[0];
     }
 
     private void end(@Nullable Rewrite begun) {
         if (begun == null) {
-            data.cuts().endTurn();
+            data.snapshots().endTurn();
         } else {
             data.rewriter().completeAfterReplacement(begun);
         }

@@ -23,13 +23,13 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     private final EpochTable history;
     private final ReassemblyBuffer buffer;
     private final MemoryThrottle throttle;
-    private final Keyspace fresh;
+    private final Keyspace newKeyspace;
     private final Applier applier;
 
     /// Buffers the received commands on disk if there is no memory for old and new data together; otherwise null.
     private final @Nullable ReceivedCommands file;
 
-    private boolean isWithin;
+    private boolean isInsideCommand;
     private boolean closed;
 
     /// @param start journal position of the snapshot
@@ -56,16 +56,16 @@ public final class FullSync implements FeedReceiver.Resynchronization {
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
         this.file =
                 data.recovery().hasRoomFor(memoryBytes) ? null : data.recovery().receivedCommands();
-        this.fresh = data.recovery().newKeyspace();
-        fresh.loadLimit().beginReplication();
-        this.applier = data.applier(fresh);
+        this.newKeyspace = data.recovery().newKeyspace();
+        newKeyspace.loadLimit().beginReplication();
+        this.applier = data.applier(newKeyspace);
     }
 
     /// Applies the complete commands, and keeps an incomplete one at the end.
     @Override
     public void add(ByteString commands, boolean more) throws IOException {
-        boolean begins = !isWithin;
-        isWithin = more;
+        boolean begins = !isInsideCommand;
+        isInsideCommand = more;
         if (file != null) {
             if (begins) {
                 file.begin();
@@ -87,7 +87,8 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     /// Replaces the old data by the new. The old append-only file stays until the new one is complete.
     @Override
     public boolean replace() throws IOException, InterruptedException {
-        var replacement = new DataReplacement(data, fresh, () -> data.journal().resetTo(start, history));
+        var replacement =
+                new DataReplacement(data, newKeyspace, () -> data.journal().resetTo(start, history));
         if (file == null) {
             closeApplier();
             return replacement.run(applier.libraries(), isCancelled);
@@ -111,7 +112,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     @Override
     public void close() {
         closeApplier();
-        fresh.close();
+        newKeyspace.close();
         if (file != null) {
             file.close();
         }

@@ -52,7 +52,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     private static final int WINDOW_BYTES = 8 << 20;
 
     private final LocalData data;
-    private final ReplicaData copy;
+    private final ReplicaData replicaData;
     private final PeerChannels peers;
     private final EventLoop loop;
     private final Consumer<MasterLink> onRedisServer;
@@ -71,16 +71,16 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
     /// @param loop must not be shut down while links use it
     /// @param onRedisServer called if the master turns out to need PSYNC; must not block
-    /// @param newReceiver creates the replica that applies to `copy`
+    /// @param newReceiver creates the receiver that applies to `replicaData`
     public GrpcLink(
             LocalData data,
-            ReplicaData copy,
+            ReplicaData replicaData,
             PeerChannels peers,
             EventLoop loop,
             Consumer<MasterLink> onRedisServer,
             Function<FeedReceiver.Transport, FeedReceiver> newReceiver) {
         this.data = data;
-        this.copy = copy;
+        this.replicaData = replicaData;
         this.peers = peers;
         this.loop = loop;
         this.onRedisServer = onRedisServer;
@@ -96,7 +96,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     private void tick() {
         if (!receiver.isStopped()) {
             receiver.tick();
-            copy.releaseCachedBlocks();
+            replicaData.releaseCachedBlocks();
             schedule(this::tick, TICK_MS);
         }
     }
@@ -109,7 +109,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     }
 
     private void broadcast() {
-        isBroadcastScheduled = !receiver.isStopped() && !copy.tryBroadcast();
+        isBroadcastScheduled = !receiver.isStopped() && !replicaData.tryBroadcast();
         if (isBroadcastScheduled) {
             schedule(this::broadcast, BROADCAST_RETRY_MS);
         }
@@ -118,13 +118,13 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     @Override
     public void stop() {
         receiver.stop();
-        copy.cancel();
+        replicaData.cancel();
         var ended = new CompletableFuture<@Nullable Void>();
         try {
             loop.execute(() -> {
                 try {
                     receiver.disconnect();
-                    copy.close();
+                    replicaData.close();
                 } finally {
                     timers.forEach(timer -> timer.cancel(false));
                     ended.complete(null);
@@ -199,7 +199,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     }
 
     @Override
-    public void durableMoved() {
+    public void onDurable() {
         try {
             if (!isAckQueued.getAndSet(true)) {
                 loop.execute(this::acknowledge);
@@ -233,7 +233,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
         if (ended != null) {
             ended.channels.forEach(ManagedChannel::shutdownNow);
         }
-        copy.dropIncompleteRecord();
+        replicaData.dropIncompleteRecord();
     }
 
     @Override
@@ -257,7 +257,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
         private final Master master;
         private final List<ManagedChannel> channels = new ArrayList<>();
         private @Nullable ReplicaMessage hello;
-        private @Nullable ClientCallStreamObserver<ReplicaMessage> up;
+        private @Nullable ClientCallStreamObserver<ReplicaMessage> requests;
 
         /// The newest acknowledgement, while the master does not read. It makes the earlier ones needless.
         private @Nullable ReplicaMessage unsentAck;
@@ -267,7 +267,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
         }
 
         void send(ReplicaMessage message) {
-            if (up != null) {
+            if (requests != null) {
                 unsentAck = message;
                 sendAck();
             } else if (message.hasHello()) {
@@ -281,9 +281,9 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
         private void sendAck() {
             var ack = unsentAck;
-            if (ack != null && up != null && up.isReady()) {
+            if (ack != null && requests != null && requests.isReady()) {
                 unsentAck = null;
-                up.onNext(ack);
+                requests.onNext(ack);
             }
         }
 
@@ -300,28 +300,29 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
         private void standbyHeartbeat() {
             receiver.masterIsAlive();
-            if (up == null) {
+            if (requests == null) {
                 openStream(peers.forReplication(master.host(), master.port()));
             }
         }
 
         private void openStream(NettyChannelBuilder builder) {
-            up = (ClientCallStreamObserver<ReplicaMessage>)
+            requests = (ClientCallStreamObserver<ReplicaMessage>)
                     open(builder).stream(new Receiver<>(GrpcLink.this::received));
-            up.onNext(Objects.requireNonNull(hello));
+            requests.onNext(Objects.requireNonNull(hello));
         }
 
-        private void broke(Throwable broken) {
+        private void onFailure(Throwable failure) {
             // Operators search the log for these words.
-            var reason = (PeerErrors.isDenied(broken) ? "Unable to AUTH to MASTER: " : "") + PeerErrors.reason(broken);
-            if (PeerErrors.isOtherServer(broken)
+            var reason =
+                    (PeerErrors.isDenied(failure) ? "Unable to AUTH to MASTER: " : "") + PeerErrors.reason(failure);
+            if (PeerErrors.isOtherServer(failure)
                     && receiver.isNamedByAddress()
                     && !data.state().isClusterEnabled()) {
                 receiver.disconnect();
                 onRedisServer.accept(GrpcLink.this);
-            } else if (up == null && PeerErrors.isNotOffered(broken)) {
+            } else if (requests == null && PeerErrors.isNotOffered(failure)) {
                 openStream(peers.forData(master.host(), master.port()));
-            } else if (PeerErrors.isMisconfigured(broken)) {
+            } else if (PeerErrors.isMisconfigured(failure)) {
                 receiver.retryLater(reason);
             } else {
                 receiver.retry(reason);
@@ -354,11 +355,11 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
             /// Continues in another task, because the call may still be opening.
             @Override
-            public void onError(Throwable broken) {
+            public void onError(Throwable failure) {
                 if (isCurrent()) {
                     loop.execute(() -> {
                         if (isCurrent()) {
-                            broke(broken);
+                            onFailure(failure);
                         }
                     });
                 }

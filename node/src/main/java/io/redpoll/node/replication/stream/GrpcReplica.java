@@ -33,10 +33,10 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     private static final int PUBLICATIONS_PER_TURN_MAX = 64;
 
     private final LocalData data;
-    private final Feeds feeds;
+    private final ConnectedReplicas replicas;
     private final Hello hello;
     private final String host;
-    private final ServerCallStreamObserver<MasterMessage> down;
+    private final ServerCallStreamObserver<MasterMessage> replicaStream;
     private final SingleThreadEventLoop loop;
     private final Supplier<@Nullable ReplicationChain> upstream;
     private final Feed feed;
@@ -69,30 +69,32 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     /// @param upstream the source of this node's journal; null while it is a replica that has lost its master
     public GrpcReplica(
             LocalData data,
-            Feeds feeds,
+            ConnectedReplicas replicas,
             Feed.Term term,
             Hello hello,
             String host,
-            ServerCallStreamObserver<MasterMessage> down,
+            ServerCallStreamObserver<MasterMessage> replicaStream,
             SingleThreadEventLoop loop,
             Supplier<@Nullable ReplicationChain> upstream) {
         this.data = data;
-        this.feeds = feeds;
+        this.replicas = replicas;
         this.hello = hello;
         this.host = host;
-        this.down = down;
+        this.replicaStream = replicaStream;
         this.loop = loop;
         this.upstream = upstream;
         this.dueAtNs = data.time().nowNs();
-        this.publications = new Outbox(feeds.droppedMessages());
-        var limits = new Feed.Limits(feeds.partBytes(), HEARTBEAT_NS);
-        this.feed = new Feed(new Source(), this, data.journal(), feeds.quorum(), term, hello, limits, data.time());
+        this.publications = new Outbox(replicas.droppedMessages());
+        var limits = new Feed.Limits(replicas.partBytes(), HEARTBEAT_NS);
+        this.feed = new Feed(new Source(), this, data.journal(), replicas.quorum(), term, hello, limits, data.time());
         this.thread = Thread.ofPlatform()
                 .name("feed " + host + ":" + hello.getPort())
                 .daemon()
                 .unstarted(this::synchronize);
     }
 
+    /// Begins the resynchronization on a thread of its own.
+    ///
     /// @param timeoutSeconds `repl-timeout`
     public void start(int timeoutSeconds) {
         timeoutNs = TimeUnit.SECONDS.toNanos(timeoutSeconds);
@@ -162,7 +164,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
 
     public void acknowledged(Ack ack) {
         feed.acknowledged(ack);
-        feeds.acknowledged();
+        replicas.acknowledged();
     }
 
     /// Queues a published message for the replica. Its order relative to the journal is not defined. Never blocks;
@@ -180,12 +182,12 @@ public final class GrpcReplica implements Replica, Feed.Transport {
 
     @Override
     public boolean isReady() {
-        return down.isReady();
+        return replicaStream.isReady();
     }
 
     @Override
     public void send(MasterMessage message) {
-        down.onNext(message);
+        replicaStream.onNext(message);
     }
 
     @Override
@@ -207,7 +209,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
             loop.execute(this::wakePeriodically);
             if (!resume()) {
                 new SnapshotSender(data, feed, this, timeoutNs).run(() -> {
-                    feeds.countFullSync();
+                    replicas.countFullSync();
                     stage = Stage.SEND_BULK;
                 });
             }
@@ -227,7 +229,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     private boolean resume() {
         long position = feed.resume();
         if (position >= 0) {
-            feeds.countPartialSync();
+            replicas.countPartialSync();
             LOG.log(Level.INFO, "Partial resynchronization of {0} from position {1}, {2} bytes behind", new Object[] {
                 name(), Long.toString(position), Long.toString(data.journal().end() - position)
             });
@@ -280,7 +282,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
             return;
         }
         try {
-            if (down.isReady()) {
+            if (replicaStream.isReady()) {
                 sendPublications();
                 feed.sendDue();
             }
@@ -292,13 +294,13 @@ public final class GrpcReplica implements Replica, Feed.Transport {
 
     /// The replica does not acknowledge these messages, so they do not postpone the next heartbeat.
     private void sendPublications() {
-        for (int count = 0; count < PUBLICATIONS_PER_TURN_MAX && down.isReady(); count++) {
+        for (int count = 0; count < PUBLICATIONS_PER_TURN_MAX && replicaStream.isReady(); count++) {
             var next = publications.poll();
             if (next == null) {
                 hasWarned.set(false);
                 return;
             }
-            down.onNext(MasterMessage.newBuilder().setPublication(next).build());
+            replicaStream.onNext(MasterMessage.newBuilder().setPublication(next).build());
         }
         wake();
     }
@@ -316,11 +318,11 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         cancelWake();
         publications.close();
         var last = feed.close();
-        feeds.remove(this);
+        replicas.remove(this);
         try {
-            if (!down.isCancelled()) {
-                down.onNext(last);
-                down.onCompleted();
+            if (!replicaStream.isCancelled()) {
+                replicaStream.onNext(last);
+                replicaStream.onCompleted();
             }
         } catch (StatusRuntimeException | IllegalStateException | RejectedExecutionException gone) {
             // The replica has disconnected, so there is nobody to notify.

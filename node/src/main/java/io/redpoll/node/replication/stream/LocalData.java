@@ -39,7 +39,7 @@ public record LocalData(
         Pauses pauses,
         Evictions evictions,
         Expirer expirer,
-        SnapshotStarter cuts,
+        SnapshotStarter snapshots,
         Recovery recovery,
         Rewriter rewriter,
         Saver saver,

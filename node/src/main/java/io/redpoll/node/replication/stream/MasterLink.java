@@ -54,7 +54,7 @@ public interface MasterLink {
     long syncBytes();
 
     /// Called by the thread of the append-only file when more of it is on disk.
-    default void durableMoved() {}
+    default void onDurable() {}
 
     /// The master's replication offset up to which this node has its writes.
     default long offset(Journal journal) {

@@ -3,7 +3,7 @@ package io.redpoll.node.replication.stream;
 import com.google.common.base.Ascii;
 
 /// A replica of this node: another node ([GrpcReplica]), or a Redis server or a tool that uses Redis's protocol
-/// (`RespReplica`). Safe for any thread.
+/// (`PsyncReplica`). Safe for any thread.
 public interface Replica {
     /// The state of a replica, as INFO shows it.
     enum Stage {

@@ -76,19 +76,19 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     @Override
     public boolean cutTo(long position) throws IOException, InterruptedException {
         data.rewriter().cancel();
-        while (!data.cuts().awaitTurn(TURN_MS)) {
+        while (!data.snapshots().awaitTurn(TURN_MS)) {
             if (isCancelled) {
                 return false;
             }
             data.rewriter().cancel();
         }
-        data.cuts().beginApplying();
+        data.snapshots().beginApplying();
         try {
             return data.recovery().cutTo(position);
         } finally {
             data.observers().dataReplaced();
-            data.cuts().endApplying();
-            data.cuts().endTurn();
+            data.snapshots().endApplying();
+            data.snapshots().endTurn();
         }
     }
 
@@ -122,7 +122,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     /// if the heap was short: the commands that have not run may be too large for the next start.
     private void applyAndAppend(long offset) {
         var limit = data.keyspace().loadLimit();
-        data.cuts().beginApplying();
+        data.snapshots().beginApplying();
         limit.beginReplication();
         boolean mayKeep = MemoryCeiling.LIMIT_BYTES == 0;
         try {
@@ -135,7 +135,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
                     data.journal().appendFrames(offset, buffer.address(), buffer.size());
                 }
             } finally {
-                data.cuts().endApplying();
+                data.snapshots().endApplying();
             }
         }
         buffer.clear();

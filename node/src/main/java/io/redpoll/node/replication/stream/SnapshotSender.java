@@ -22,7 +22,7 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
     ///
     /// @param onBegin run when no other snapshot is in the way
     void run(Runnable onBegin) throws InterruptedException {
-        while (!data.cuts().awaitTurn(TURN_MS)) {
+        while (!data.snapshots().awaitTurn(TURN_MS)) {
             if (feed.isOver()) {
                 return;
             }
@@ -30,33 +30,33 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
                 feed.sendHeartbeatIfDue();
             }
         }
-        try (var text = data.recovery().newRespEncoder()) {
+        try (var encoder = data.recovery().newRespEncoder()) {
             onBegin.run();
-            send(text);
+            send(encoder);
         } catch (UncheckedIOException e) {
             feed.end("the master has no room for the snapshot");
         } finally {
-            data.cuts().endTurn();
+            data.snapshots().endTurn();
         }
     }
 
-    private void send(RespSnapshotEncoder text) {
+    private void send(RespSnapshotEncoder encoder) {
         long beganNs = data.time().nowNs();
-        var snapshot = data.cuts().cut(text, () -> {
+        var snapshot = data.snapshots().cut(encoder, () -> {
             feed.markSnapshot();
-            text.libraries(data.recovery().libraries().texts());
+            encoder.libraries(data.recovery().libraries().texts());
         });
         long start = feed.beginSnapshot();
-        boolean isComplete = snapshot.run(() -> drain(snapshot, text, BATCH_BYTES));
-        drain(snapshot, text, 1);
-        if (!isComplete || text.isOverrun() || feed.isOver()) {
+        boolean isComplete = snapshot.run(() -> drain(snapshot, encoder, BATCH_BYTES));
+        drain(snapshot, encoder, 1);
+        if (!isComplete || encoder.isOverrun() || feed.isOver()) {
             feed.end("the snapshot was cancelled");
             return;
         }
         feed.endSnapshot();
         LOG.log(Level.INFO, "Full resynchronization of {0}: {1} keys as of position {2} in {3} ms", new Object[] {
             replica.name(),
-            Long.toString(text.records()),
+            Long.toString(encoder.records()),
             Long.toString(start),
             Long.toString(TimeUnit.NANOSECONDS.toMillis(data.time().nowNs() - beganNs))
         });
@@ -64,14 +64,14 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
 
     /// Sends the collected bytes, if there are enough for a message. No lock is held, because this may wait for the
     /// replica.
-    private void drain(Snapshot snapshot, RespSnapshotEncoder text, int bytesMin) {
-        while (awaitRoom(snapshot, text) && text.size() >= bytesMin) {
-            var piece = text.take();
+    private void drain(Snapshot snapshot, RespSnapshotEncoder encoder, int bytesMin) {
+        while (awaitRoom(snapshot, encoder) && encoder.size() >= bytesMin) {
+            var piece = encoder.take();
             if (piece == null) {
                 return;
             }
             try {
-                for (int at = 0; at < piece.readableBytes() && awaitRoom(snapshot, text); ) {
+                for (int at = 0; at < piece.readableBytes() && awaitRoom(snapshot, encoder); ) {
                     at += feed.sendSnapshot(piece.memoryAddress() + at, piece.readableBytes() - at);
                 }
             } finally {
@@ -84,16 +84,16 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
     }
 
     /// Waits until gRPC accepts more. Returns false if the feed has ended.
-    private boolean awaitRoom(Snapshot snapshot, RespSnapshotEncoder text) {
+    private boolean awaitRoom(Snapshot snapshot, RespSnapshotEncoder encoder) {
         long beganNs = data.time().nowNs();
         while (!feed.isOver()) {
-            if (text.isOverrun()) {
+            if (encoder.isOverrun()) {
                 feed.end("the replica takes the snapshot too slowly");
             } else if (snapshot.isCancelled()) {
                 feed.end("the snapshot was cancelled");
             } else if (replica.isReady()) {
                 return true;
-            } else if (replica.stalledNs() > CHECK_NS && data.cuts().isAwaited()) {
+            } else if (replica.stalledNs() > CHECK_NS && data.snapshots().isAwaited()) {
                 // The command that blocks the event loop may be the one that waits for this snapshot to end.
                 feed.end("a command needs a snapshot of its own");
             } else if (data.time().nowNs() - beganNs > timeoutNs) {

@@ -127,7 +127,7 @@ class RedisMasterTest {
     }
 
     @Test
-    void itLooksLikeAnyReplica() throws IOException {
+    void replicaOfRedisReportsTheUsualRole() throws IOException {
         var redis = redis();
         var ours = replicaOf(redis);
         awaitSame(redis, ours);
@@ -144,7 +144,7 @@ class RedisMasterTest {
     }
 
     @Test
-    void itGoesOnWhereItWasWhenItsConnectionIsCut() throws IOException {
+    void replicaResumesAfterADisconnect() throws IOException {
         var redis = redis();
         var ours = replicaOf(redis);
         awaitLink(ours);
@@ -157,7 +157,7 @@ class RedisMasterTest {
     }
 
     @Test
-    void itGoesOnWithAnotherMasterOfTheSameData() throws IOException {
+    void replicaResumesWithAnotherMasterOfTheSameData() throws IOException {
         var first = redis();
         var second = redis("--replicaof", "127.0.0.1 " + port(first));
         awaitLink(second);
@@ -174,7 +174,7 @@ class RedisMasterTest {
     }
 
     @Test
-    void itsOwnReplicasGetEverything() throws IOException {
+    void chainedReplicasGetAllData() throws IOException {
         var redis = redis();
         AllKinds.fill(redis);
         var ours = replicaOf(redis);
@@ -191,7 +191,7 @@ class RedisMasterTest {
     }
 
     @Test
-    void replicaofNoOneMakesItAMaster() throws IOException {
+    void replicaofNoOnePromotesTheReplica() throws IOException {
         var redis = redis();
         AllKinds.fill(redis);
         var ours = replicaOf(redis);
@@ -207,7 +207,7 @@ class RedisMasterTest {
 
     /// The same commands that Redis's sentinels send.
     @Test
-    void aTransactionMakesItAMaster() throws IOException {
+    void replicaofNoOneInATransactionPromotesTheReplica() throws IOException {
         var redis = redis();
         var ours = replicaOf(redis);
         awaitSame(redis, ours);
@@ -225,7 +225,7 @@ class RedisMasterTest {
 
     @Test
     @Rotates
-    void theMasterMayStartLater() throws Exception {
+    void masterMayStartLater() throws Exception {
         int port = Ports.take();
         var ours = peer(opened(TestServers.start("--replicaof", "127.0.0.1 " + port)));
         Await.until("nobody is there", () -> ours.ask("PING").equals("+PONG"));
@@ -253,7 +253,7 @@ class RedisMasterTest {
     }
 
     @Test
-    void itTakesAnotherMastersDataOnlyWhenThatIsComplete() throws IOException {
+    void replicaKeepsItsDataUntilTheNewSnapshotIsComplete() throws IOException {
         var redis = redis("--repl-diskless-sync", "yes", "--rdb-key-save-delay", "100000");
         redis.ask("DEBUG POPULATE 20");
         var ours = peer(opened(TestServers.start("--enable-debug-command", "yes")));
@@ -268,7 +268,7 @@ class RedisMasterTest {
 
     @Test
     @Rotates
-    void aMasterThatLostItsDataEmptiesTheReplicaOnlyAfterASave() throws Exception {
+    void masterThatLostItsDataEmptiesTheReplicaOnlyAfterASave() throws Exception {
         int port;
         RespClient ours;
         try (var server = new RedisServer(directory);

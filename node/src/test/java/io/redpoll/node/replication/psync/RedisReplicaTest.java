@@ -96,7 +96,7 @@ class RedisReplicaTest {
     }
 
     @Test
-    void redisHasWhatWasThereAndWhatComes() throws IOException {
+    void redisGetsExistingDataAndLaterWrites() throws IOException {
         try (var node = node();
                 var ours = new RespClient(node.port())) {
             AllKinds.fill(ours);
@@ -141,7 +141,7 @@ class RedisReplicaTest {
     }
 
     @Test
-    void redisHasWhatIsWrittenWhileItIsFed() throws Exception {
+    void redisGetsWritesMadeDuringItsFullSync() throws Exception {
         try (var node = node();
                 var ours = new RespClient(node.port())) {
             ours.ask("DEBUG POPULATE 100000 filler 100");
@@ -179,7 +179,7 @@ class RedisReplicaTest {
     }
 
     @Test
-    void redisGoesOnWhereItWasWhenItsConnectionIsCut() throws IOException {
+    void redisResumesAfterADisconnect() throws IOException {
         try (var node = node();
                 var ours = new RespClient(node.port());
                 var redis = follow(node);

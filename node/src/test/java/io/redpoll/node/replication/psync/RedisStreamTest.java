@@ -41,7 +41,7 @@ class RedisStreamTest {
     }
 
     @Test
-    void commandsThatFailHereArePassedOver() throws IOException {
+    void failingCommandsAreSkipped() throws IOException {
         var link = master.nextLink().sendEmptyFile();
         link.send(
                 command("SET text x") + command("LPUSH text 1") + command("MODULE.CMD text") + command("INCR number"));
@@ -82,7 +82,7 @@ class RedisStreamTest {
 
     /// Redis before version 5 sent the script itself instead of its changes; before version 7, relative times.
     @Test
-    void scriptsAndRelativeTimesOfOldMastersWork() throws IOException {
+    void scriptsAndRelativeTtlsOfOldMastersAreApplied() throws IOException {
         var link = master.nextLink().sendEmptyFile();
         link.send(command("SET key 1") + command("EXPIRE key 1000"));
         link.send(command("EVAL redis.call('INCR',KEYS[1]) 1 key") + command("INCR other"));
@@ -93,7 +93,7 @@ class RedisStreamTest {
 
     /// The commands are as Redis 8.6.3 sends them: a duplicate XADD has no entry id.
     @Test
-    void entriesOfIdempotentProducersComeOnce() throws IOException {
+    void entriesOfIdempotentProducersAreAddedOnce() throws IOException {
         var link = master.nextLink().sendEmptyFile();
         link.send(command("XADD s IDMP p a 1-1 f v")
                 + command("XADD s IDMP p a * f v")
@@ -133,7 +133,7 @@ class RedisStreamTest {
 
     /// A Redis replica passes on the stream of its master, so no SELECT follows its file.
     @Test
-    void theStreamBeginsInTheDatabaseThatTheFileNames() throws IOException {
+    void streamBeginsInTheDatabaseThatTheFileNames() throws IOException {
         var auxiliaryField = "\u00fa\u000erepl-stream-db\u00c0\u0003";
         master.nextLink().sendFile(auxiliaryField).send(command("SET key 1"));
 
@@ -160,14 +160,14 @@ class RedisStreamTest {
     }
 
     @Test
-    void keysExpireWhenTheMasterSaysSo() throws IOException {
+    void keysExpireOnlyWhenTheMasterDeletesThem() throws IOException {
         var link = master.nextLink().sendEmptyFile();
         link.send(command("SET key 1 PXAT 1000") + command("INCR key") + command("PERSIST key"));
         awaitReply("$2", "GET key");
     }
 
     @Test
-    void aTransactionIsRunAsOne() throws IOException {
+    void transactionIsAppliedAtomically() throws IOException {
         var link = master.nextLink().sendEmptyFile();
         link.send(command("INCR before") + command("MULTI") + command("INCR first"));
         awaitReply("$1", "GET before");
@@ -178,7 +178,7 @@ class RedisStreamTest {
     }
 
     @Test
-    void aTransactionThatWasCutIsAskedForAgain() throws IOException {
+    void interruptedTransactionIsRequestedAgain() throws IOException {
         var before = command("SELECT 2") + command("INCR before");
         try (var link = master.nextLink().sendEmptyFile()) {
             link.send(before + command("MULTI") + command("INCR key"));
@@ -193,7 +193,7 @@ class RedisStreamTest {
     }
 
     @Test
-    void messagesOfChannelsArrive() throws IOException {
+    void publishedMessagesArrive() throws IOException {
         var link = master.nextLink().sendEmptyFile();
         try (var subscriber = new RespClient(node.port())) {
             subscriber.ask("SUBSCRIBE channel");
@@ -204,7 +204,7 @@ class RedisStreamTest {
 
     /// Commands after a failed SELECT must not run in another database.
     @Test
-    void databasesThatAreNotHereEndTheLink() throws IOException {
+    void unknownDatabaseEndsTheLink() throws IOException {
         var link = master.nextLink().sendEmptyFile();
         link.send(command("INCR key"));
         awaitReply("$1", "GET key");
@@ -230,7 +230,7 @@ class RedisStreamTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"*x\r\n", "INCR key\r\n", "*2\r\n$5\r\nHELLO\r\n$1\r\n3\r\n"})
-    void replicationStartsAgainAfterNonsense(String nonsense) throws IOException {
+    void replicationRestartsAfterInvalidData(String nonsense) throws IOException {
         master.nextLink().sendEmptyFile().send(nonsense);
         master.nextLink().sendEmptyFile().send(command("INCR key"));
         awaitReply("$1", "GET key");

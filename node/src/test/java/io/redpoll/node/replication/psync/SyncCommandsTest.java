@@ -66,7 +66,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void whatAReplicaSaysOfItselfIsChecked() {
+    void replconfOptionsAreValidated() {
         transcript("""
                 > REPLCONF
                 < +OK
@@ -92,7 +92,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void whatCannotBeSyncedIsRefused() {
+    void invalidSyncRequestsAreRefused() {
         transcript("""
                 > PSYNC ? x
                 < -ERR value is not an integer or out of range
@@ -112,7 +112,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void everythingComesAndThenEveryWrite() throws IOException {
+    void replicaGetsASnapshotAndThenEveryWrite() throws IOException {
         var node = node();
         var peer = peer(node);
         peer.ask("SET before 1");
@@ -146,7 +146,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void aTransactionSelectsOnlyWhereItGoes() throws IOException {
+    void transactionSelectsOnlyTheDatabasesThatItWrites() throws IOException {
         var node = node();
         var peer = peer(node);
         var replica = replica(node).sync();
@@ -169,7 +169,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void whatIsRestoredKeepsItsOptions() throws IOException {
+    void restoreIsReplicatedWithItsOptions() throws IOException {
         var node = node();
         var peer = peer(node);
         var replica = replica(node).sync();
@@ -186,7 +186,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void aKeyThatIsOverGoesWhenItIsLookedAtForThoseWhoWait() throws IOException {
+    void keyThatExpiresWhileBlockedClientsAreServedIsDeleted() throws IOException {
         var node = node("--enable-debug-command", "yes");
         var peer = peer(node);
         var replica = replica(node).sync();
@@ -209,7 +209,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void aRecordLargerThanAPieceArrivesWhole() throws IOException {
+    void recordLargerThanAPieceArrivesWhole() throws IOException {
         var node = node();
         var peer = peer(node);
         var replica = replica(node).sync();
@@ -220,7 +220,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void aReplicaGoesOnWhereItWas() throws IOException {
+    void replicaResumesAtItsOffset() throws IOException {
         var node = node();
         var peer = peer(node);
         peer.ask("SET before 1");
@@ -245,7 +245,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void anEarlyOffsetIsSentOnceAndCanBeResumedFrom() throws IOException {
+    void earlyOffsetIsSentOnceAndCanBeResumedFrom() throws IOException {
         var node = node("--enable-debug-command", "local");
         var peer = peer(node);
         assertEquals("+OK", peer.ask("DEBUG POPULATE 100000"));
@@ -262,7 +262,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void allReplicasCountTheSameBytes() throws IOException {
+    void allReplicasShareTheSameOffsets() throws IOException {
         var node = node();
         var peer = peer(node);
         var first = replica(node);
@@ -278,7 +278,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void whoIsNotWhereTheStreamIsGetsEverything() throws IOException {
+    void replicaWithAnUnknownOffsetGetsAFullSync() throws IOException {
         var node = node("--repl-backlog-size", "100kb");
         var peer = peer(node);
         var replica = replica(node);
@@ -300,7 +300,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void itIsSeenAsAReplica() throws IOException {
+    void psyncClientIsListedAsAReplica() throws IOException {
         var node = node();
         var peer = peer(node);
         var replica = replica(node);
@@ -323,7 +323,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void waitRefusesWhatMakesNoSense() {
+    void waitRefusesInvalidArguments() {
         transcriptOfOurs("""
                 > WAIT x 0
                 < -ERR value is not an integer or out of range
@@ -345,7 +345,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void waitAsksForItsAcknowledgement() throws IOException {
+    void waitRequestsAnAcknowledgement() throws IOException {
         var node = node();
         var peer = peer(node);
         var replica = replica(node);
@@ -368,13 +368,13 @@ class SyncCommandsTest {
 
     @Test
     @Needs(TIME)
-    void thereIsASignOfLife() throws IOException {
+    void idleStreamHasPings() throws IOException {
         var replica = replica(node("--repl-ping-replica-period", "1")).sync();
         expect(replica, "PING", "PING");
     }
 
     @Test
-    void messagesOfChannelsGoAlong() throws IOException {
+    void publishedMessagesAreInTheStream() throws IOException {
         var node = node();
         var peer = peer(node);
         var replica = replica(node).sync();
@@ -384,7 +384,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void aReplicaThatWantsAReplyIsDisconnected() throws IOException {
+    void replicaThatWantsAReplyIsDisconnected() throws IOException {
         var replica = replica(node()).sync();
         replica.send("");
         replica.send("SYNC");
@@ -402,7 +402,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void whoWantsOnlyTheFileGetsNothingElse() throws IOException {
+    void rdbOnlyClientGetsNoStream() throws IOException {
         var node = node();
         var peer = peer(node);
         for (int i = 0; i < 1000; i++) {
@@ -421,7 +421,7 @@ class SyncCommandsTest {
 
     @Test
     @Needs(TIME)
-    void whoTakesTooLittleIsDisconnected() throws IOException {
+    void slowReplicaIsDisconnected() throws IOException {
         var node = node("--client-output-buffer-limit", "replica 1mb 0 0");
         var peer = peer(node);
         replica(node).sync();
@@ -433,7 +433,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void aBacklogThatNobodyNeedsIsGivenUp() throws IOException {
+    void unusedBacklogIsFreed() throws IOException {
         var node = node("--repl-backlog-ttl", "1");
         var replica = replica(node);
         replica.psync("?", -1);
@@ -449,7 +449,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void aReplicaOfOursFeedsToo() throws IOException {
+    void replicaServesPsyncToo() throws IOException {
         var master = node();
         var peer = peer(master);
         peer.ask("SET before 1");
@@ -463,7 +463,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void aReplicaWithoutItsMasterDoesNot() throws IOException {
+    void replicaWithoutItsMasterRefusesPsync() throws IOException {
         var lost = node("--replicaof", "127.0.0.1 1");
         assertEquals(
                 "-NOMASTERLINK Can't SYNC while not connected with my master",

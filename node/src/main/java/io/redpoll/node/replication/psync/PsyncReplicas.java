@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.persistence.Saver;
-import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.session.Session;
 import io.redpoll.platform.process.MemoryCeiling;
@@ -23,8 +23,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// The replicas that use Redis's own protocol, and the stream that they share. Safe for any thread.
-public final class RespReplicas implements AutoCloseable {
-    private static final Logger LOG = Logger.getLogger(RespReplicas.class.getName());
+public final class PsyncReplicas implements AutoCloseable {
+    private static final Logger LOG = Logger.getLogger(PsyncReplicas.class.getName());
     private static final int ID_BYTES = 20;
     private static final byte[] PING = "*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII);
 
@@ -35,7 +35,7 @@ public final class RespReplicas implements AutoCloseable {
     private static final int PENDING_BYTES_MAX = 16 << 10;
 
     private final Semaphore fullSyncPermits = new Semaphore(FULL_SYNCS_MAX);
-    private final Feeds feeds;
+    private final ConnectedReplicas connectedReplicas;
     private final LocalData data;
     private final Supplier<ReplicationConfig> config;
     private final RandomGenerator random;
@@ -43,22 +43,26 @@ public final class RespReplicas implements AutoCloseable {
     private volatile @Nullable CommandStream stream;
 
     // Used only by the periodic task.
-    private long lookedAtNs;
+    private long checkedAtNs;
     private long pingedAtNs;
     private long usedAtNs;
 
-    public RespReplicas(Feeds feeds, LocalData data, Supplier<ReplicationConfig> config, RandomGenerator random) {
-        this.feeds = feeds;
+    public PsyncReplicas(
+            ConnectedReplicas connectedReplicas,
+            LocalData data,
+            Supplier<ReplicationConfig> config,
+            RandomGenerator random) {
+        this.connectedReplicas = connectedReplicas;
         this.data = data;
         this.config = config;
         this.random = random;
-        this.lookedAtNs = data.time().nowNs();
-        this.pingedAtNs = lookedAtNs;
-        this.usedAtNs = lookedAtNs;
+        this.checkedAtNs = data.time().nowNs();
+        this.pingedAtNs = checkedAtNs;
+        this.usedAtNs = checkedAtNs;
     }
 
-    Feeds feeds() {
-        return feeds;
+    ConnectedReplicas replicas() {
+        return connectedReplicas;
     }
 
     Semaphore fullSyncPermits() {
@@ -82,37 +86,37 @@ public final class RespReplicas implements AutoCloseable {
 
     /// SYNC: sends all data, then the stream.
     void sync(Session session) {
-        begin(session, new RespReplica(this, session, false)).start();
+        begin(session, new PsyncReplica(this, session, false)).start();
     }
 
     /// PSYNC: continues the stream at the client's offset, or sends all data first.
     ///
     /// @param offset the offset of the first byte that the client does not have, counted from 1
     void sync(Session session, String id, long offset) {
-        var replica = begin(session, new RespReplica(this, session, true));
+        var replica = begin(session, new PsyncReplica(this, session, true));
         var current = stream;
         if (current != null && current.resume(replica, id, offset - 1)) {
-            feeds.countPartialSync();
+            connectedReplicas.countPartialSync();
             LOG.log(Level.INFO, "Partial resynchronization of {0}:{1} from offset {2}, {3} bytes behind", new Object[] {
                 replica.host(),
                 Integer.toString(replica.port()),
                 Long.toString(offset),
                 Long.toString(current.end() - offset + 1)
             });
-            replica.goOn("+CONTINUE" + (session.introduction().acceptsNewId() ? " " + id : "") + "\r\n");
+            replica.continueStream("+CONTINUE" + (session.introduction().acceptsNewId() ? " " + id : "") + "\r\n");
             return;
         }
         if (!id.equals("?")) {
-            feeds.countRefusedPartialSync();
+            connectedReplicas.countRefusedPartialSync();
         }
         replica.start();
     }
 
     /// Turns the client's connection into a replication stream. Replies to earlier commands are sent first,
     /// because everything after them is replication data.
-    private RespReplica begin(Session session, RespReplica replica) {
-        if (all().size() >= Feeds.REPLICAS_MAX) {
-            throw CommandException.error(Feeds.TOO_MANY);
+    private PsyncReplica begin(Session session, PsyncReplica replica) {
+        if (all().size() >= ConnectedReplicas.REPLICAS_MAX) {
+            throw CommandException.error(ConnectedReplicas.TOO_MANY);
         }
         // A reply about data may have to wait for replicas or the disk, and the stream cannot wait behind it.
         if (session.dependencies().hasReplyAboutData()
@@ -125,12 +129,12 @@ public final class RespReplicas implements AutoCloseable {
         }
         session.becomeReplica();
         session.onDisconnect(this, () -> replica.end("the replica has disconnected"));
-        feeds.add(replica);
+        connectedReplicas.add(replica);
         return replica;
     }
 
     /// Called at the moment of a snapshot, under all slot locks: the replica gets the stream from here on.
-    void join(RespReplica replica) {
+    void join(PsyncReplica replica) {
         var journal = data.journal();
         journal.activate();
         var current = stream;
@@ -144,15 +148,15 @@ public final class RespReplicas implements AutoCloseable {
         }
         var id = new byte[ID_BYTES];
         random.nextBytes(id);
-        var begun = new CommandStream(
+        var newStream = new CommandStream(
                 HexFormat.of().formatHex(id), reader, () -> config.get().backlogBytes(), data.time());
-        begun.join(replica, journal.end());
-        stream = begun;
-        begun.start();
+        newStream.join(replica, journal.end());
+        stream = newStream;
+        newStream.start();
     }
 
-    void left(RespReplica replica) {
-        feeds.remove(replica);
+    void left(PsyncReplica replica) {
+        connectedReplicas.remove(replica);
         var current = stream;
         if (current != null) {
             current.leave(replica);
@@ -163,10 +167,10 @@ public final class RespReplicas implements AutoCloseable {
     ///
     /// @param durable the offset up to which the replica has the stream on disk; 0 if unknown
     void acknowledged(Session session, long offset, long durable) {
-        for (var each : feeds.all()) {
-            if (each instanceof RespReplica replica && replica.session() == session) {
+        for (var each : connectedReplicas.all()) {
+            if (each instanceof PsyncReplica replica && replica.session() == session) {
                 replica.acknowledged(offset, durable);
-                feeds.acknowledged();
+                connectedReplicas.acknowledged();
                 return;
             }
         }
@@ -206,11 +210,11 @@ public final class RespReplicas implements AutoCloseable {
         long now = data.time().nowNs();
         var replicas = all();
         replicas.forEach(this::checkLimits);
-        if (now - lookedAtNs < TimeUnit.SECONDS.toNanos(1)) {
+        if (now - checkedAtNs < TimeUnit.SECONDS.toNanos(1)) {
             return;
         }
-        lookedAtNs = now;
-        replicas.forEach(RespReplica::keepAlive);
+        checkedAtNs = now;
+        replicas.forEach(PsyncReplica::keepAlive);
         var current = stream();
         if (current == null) {
             return;
@@ -233,14 +237,14 @@ public final class RespReplicas implements AutoCloseable {
         }
     }
 
-    private List<RespReplica> all() {
-        return feeds.all().stream()
-                .filter(RespReplica.class::isInstance)
-                .map(RespReplica.class::cast)
+    private List<PsyncReplica> all() {
+        return connectedReplicas.all().stream()
+                .filter(PsyncReplica.class::isInstance)
+                .map(PsyncReplica.class::cast)
                 .toList();
     }
 
-    private void checkLimits(RespReplica replica) {
+    private void checkLimits(PsyncReplica replica) {
         var limit = config.get().outputLimit();
         long behind = replica.behind();
         if ((limit.hardBytes() > 0 && behind > limit.hardBytes())

@@ -28,46 +28,46 @@ import org.jspecify.annotations.Nullable;
 ///
 /// This object's monitor keeps the data in order. A thread that holds it may take the stream's monitor, but not the
 /// other way round.
-final class RespReplica implements Replica {
-    private static final Logger LOG = Logger.getLogger(RespReplica.class.getName());
+final class PsyncReplica implements Replica {
+    private static final Logger LOG = Logger.getLogger(PsyncReplica.class.getName());
     private static final int WINDOW_BYTES = 1 << 20;
 
     /// Each buffer in the socket's queue takes heap, however short it is.
     private static final int WINDOW_BUFFERS = 48;
 
     private static final int CHUNK_BYTES = 128 << 10;
-    private static final long PATIENCE_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final RespReplicas home;
+    private final PsyncReplicas owner;
     private final Session session;
     private final ReplicaIntroduction introduction;
     private final boolean speaksPsync;
     private final Thread thread;
 
     private volatile Stage stage = Stage.WAIT_BGSAVE;
-    private volatile CommandStream.@Nullable Place place;
+    private volatile CommandStream.@Nullable Cursor cursor;
     private volatile long acknowledged = -1;
     private volatile long received;
     private volatile long durable;
     private volatile long heardAtNs;
-    private volatile @Nullable String ended;
+    private volatile @Nullable String endReason;
 
     @GuardedBy("this")
-    private long underWay;
+    private long unsentBytes;
 
     @GuardedBy("this")
     private int unsentBuffers;
 
     /// The place that FULLRESYNC has announced; null before that. Used only by [#thread].
-    private CommandStream.@Nullable Place announced;
+    private CommandStream.@Nullable Cursor announced;
 
     // Used only by the periodic task.
     private long slowSinceNs;
 
     /// @param speaksPsync whether it asked by PSYNC, so that it can resume later and acknowledges offsets
-    RespReplica(RespReplicas home, Session session, boolean speaksPsync) {
-        this.home = home;
-        this.heardAtNs = home.time().nowNs();
+    PsyncReplica(PsyncReplicas owner, Session session, boolean speaksPsync) {
+        this.owner = owner;
+        this.heardAtNs = owner.time().nowNs();
         this.session = session;
         this.introduction = session.introduction();
         this.speaksPsync = speaksPsync;
@@ -104,7 +104,7 @@ final class RespReplica implements Replica {
 
     @Override
     public boolean isOnline() {
-        return stage == Stage.ONLINE && ended == null;
+        return stage == Stage.ONLINE && endReason == null;
     }
 
     @Override
@@ -129,7 +129,7 @@ final class RespReplica implements Replica {
 
     /// Begins to send all data.
     void start() {
-        if (home.fullSyncPermits().tryAcquire()) {
+        if (owner.fullSyncPermits().tryAcquire()) {
             thread.start();
         } else {
             end("too many full resynchronizations at the same time");
@@ -137,18 +137,18 @@ final class RespReplica implements Replica {
     }
 
     /// Continues from the replica's offset.
-    void goOn(String reply) {
+    void continueStream(String reply) {
         leaveIfEnded();
         synchronized (this) {
             push(reply);
             stage = Stage.ONLINE;
         }
-        sendOn();
+        sendPending();
     }
 
     private void sync() {
         try {
-            if (sendEverything() && introduction.wantsOnlySnapshot()) {
+            if (sendSnapshot() && introduction.wantsOnlySnapshot()) {
                 awaitEmptyQueue(); // the end of the session discards it
                 session.connection().closeAfterReply();
             }
@@ -161,31 +161,31 @@ final class RespReplica implements Replica {
             LOG.log(Level.SEVERE, "The full resynchronization of " + name() + " failed", e);
             end("an internal error of the master");
         } finally {
-            home.fullSyncPermits().release();
+            owner.fullSyncPermits().release();
         }
     }
 
     /// Sends a snapshot; returns false if that did not succeed.
-    private boolean sendEverything() throws IOException, InterruptedException {
-        long began = home.time().nowNs();
-        home.feeds().countFullSync();
-        var version = home.saver().version();
+    private boolean sendSnapshot() throws IOException, InterruptedException {
+        long beganNs = owner.time().nowNs();
+        owner.replicas().countFullSync();
+        var version = owner.saver().version();
         if (version == RdbVersion.AUTO && introduction.isValkey9()) {
             version = RdbVersion.VALKEY_9;
         }
         var contents = new Saver.Contents(!introduction.leavesOutKeys(), !introduction.leavesOutFunctions(), version);
         boolean needsStream = speaksPsync || !introduction.wantsOnlySnapshot();
-        var written = home.saver().write(contents, needsStream ? this::join : () -> {}, this::betweenPieces);
+        var written = owner.saver().write(contents, needsStream ? this::join : () -> {}, this::onSnapshotProgress);
         if (written == null) {
             end("the data could not be written: the log says why");
             return false;
         }
         try (var file = written) {
-            if (needsStream && !awaitPlace()) {
+            if (needsStream && !awaitOffset()) {
                 return false;
             }
             synchronized (this) {
-                heardAtNs = home.time().nowNs();
+                heardAtNs = owner.time().nowNs();
                 stage = Stage.SEND_BULK;
                 push("$" + file.size() + "\r\n");
             }
@@ -195,66 +195,66 @@ final class RespReplica implements Replica {
             LOG.log(Level.INFO, "Full resynchronization of {0}: {1} bytes in {2} ms", new Object[] {
                 name(),
                 Long.toString(file.size()),
-                Long.toString(TimeUnit.NANOSECONDS.toMillis(home.time().nowNs() - began))
+                Long.toString(TimeUnit.NANOSECONDS.toMillis(owner.time().nowNs() - beganNs))
             });
         }
         if (!introduction.wantsOnlySnapshot()) {
-            heardAtNs = home.time().nowNs();
+            heardAtNs = owner.time().nowNs();
             stage = Stage.ONLINE;
-            sendOn();
+            sendPending();
         }
         return true;
     }
 
     /// Called at the moment of the snapshot, under all slot locks.
     private void join() {
-        place = null;
-        home.join(this);
+        cursor = null;
+        owner.join(this);
         leaveIfEnded();
     }
 
     /// A replica that has ended before it joined the stream would keep all of the stream in memory.
     private void leaveIfEnded() {
-        if (ended != null) {
-            home.left(this);
+        if (endReason != null) {
+            owner.left(this);
         }
     }
 
     /// Called periodically while the snapshot is written.
     ///
     /// @return whether the replica has disconnected
-    private boolean betweenPieces() {
+    private boolean onSnapshotProgress() {
         if (introduction.wantsOffsetEarly()) {
-            announcePlace();
+            announceOffset();
         }
-        return ended != null;
+        return endReason != null;
     }
 
     /// Waits until the offset of the snapshot is announced; returns false if the replica has disconnected.
-    private boolean awaitPlace() {
-        while (ended == null && !announcePlace()) {
-            home.time().parkNs(this, PATIENCE_NS);
+    private boolean awaitOffset() {
+        while (endReason == null && !announceOffset()) {
+            owner.time().parkNs(this, POLL_NS);
         }
-        return ended == null;
+        return endReason == null;
     }
 
     /// Sends FULLRESYNC with the id of the stream and the offset of the snapshot, unless that was done already.
     ///
     /// @return false if they are not known yet
-    private boolean announcePlace() {
-        var begun = place;
-        var stream = home.stream();
-        if (begun == null || stream == null) {
+    private boolean announceOffset() {
+        var start = cursor;
+        var stream = owner.stream();
+        if (start == null || stream == null) {
             return false;
         }
         if (announced == null && speaksPsync) {
             synchronized (this) {
-                push("+FULLRESYNC " + stream.id() + " " + begun.offset() + "\r\n");
+                push("+FULLRESYNC " + stream.id() + " " + start.offset() + "\r\n");
             }
-        } else if (announced != null && announced != begun) {
+        } else if (announced != null && announced != start) {
             end("the snapshot had to be repeated, because the databases were emptied");
         }
-        announced = begun;
+        announced = start;
         return true;
     }
 
@@ -262,11 +262,11 @@ final class RespReplica implements Replica {
         long size = file.size();
         long at = 0;
         while (at < size) {
-            if (ended != null) {
+            if (endReason != null) {
                 return false;
             }
             if (isFull()) {
-                home.time().parkNs(this, PATIENCE_NS);
+                owner.time().parkNs(this, POLL_NS);
                 continue;
             }
             int length = (int) Math.min(CHUNK_BYTES, size - at);
@@ -290,8 +290,8 @@ final class RespReplica implements Replica {
     }
 
     private void awaitEmptyQueue() {
-        while (ended == null && !isQueueEmpty()) {
-            home.time().parkNs(this, PATIENCE_NS);
+        while (endReason == null && !isQueueEmpty()) {
+            owner.time().parkNs(this, POLL_NS);
         }
     }
 
@@ -300,7 +300,7 @@ final class RespReplica implements Replica {
     }
 
     private synchronized boolean isFull() {
-        return underWay >= (MemoryCeiling.PROCESS.hasRoom(0) ? WINDOW_BYTES : CHUNK_BYTES)
+        return unsentBytes >= (MemoryCeiling.PROCESS.hasRoom(0) ? WINDOW_BYTES : CHUNK_BYTES)
                 || unsentBuffers >= WINDOW_BUFFERS;
     }
 
@@ -312,42 +312,42 @@ final class RespReplica implements Replica {
     @GuardedBy("this")
     private void push(ByteBuf bytes) {
         int length = bytes.readableBytes();
-        underWay += length;
+        unsentBytes += length;
         unsentBuffers++;
-        session.connection().push(bytes, () -> taken(length));
+        session.connection().push(bytes, () -> onSent(length));
     }
 
-    private void taken(int bytes) {
+    private void onSent(int bytes) {
         synchronized (this) {
-            underWay -= bytes;
+            unsentBytes -= bytes;
             unsentBuffers--;
         }
         if (stage == Stage.ONLINE) {
-            sendOn();
+            sendPending();
         } else {
-            heardAtNs = home.time().nowNs();
+            heardAtNs = owner.time().nowNs();
             LockSupport.unpark(thread);
         }
     }
 
     /// Called by the stream, under the stream's monitor, with the position at which this replica starts.
-    void begin(CommandStream.Place first) {
-        place = first;
+    void begin(CommandStream.Cursor first) {
+        cursor = first;
     }
 
-    CommandStream.@Nullable Place place() {
-        return place;
+    CommandStream.@Nullable Cursor cursor() {
+        return cursor;
     }
 
     /// Sends as many further bytes of the stream as there is room for. Safe for any thread.
-    void sendOn() {
-        var stream = home.stream();
-        var from = place;
+    void sendPending() {
+        var stream = owner.stream();
+        var from = cursor;
         if (stream == null || from == null || stage != Stage.ONLINE || introduction.wantsOnlySnapshot()) {
             return;
         }
         synchronized (this) {
-            while (ended == null && !isFull()) {
+            while (endReason == null && !isFull()) {
                 var bytes = stream.take(from, CHUNK_BYTES);
                 if (bytes == null) {
                     return;
@@ -359,8 +359,8 @@ final class RespReplica implements Replica {
 
     /// Called for REPLCONF ACK: up to which offset the replica has the stream, and up to which on disk.
     void acknowledged(long offset, long onDisk) {
-        heardAtNs = home.time().nowNs();
-        var stream = home.stream();
+        heardAtNs = owner.time().nowNs();
+        var stream = owner.stream();
         if (stream != null && onDisk > 0) {
             durable = Math.max(durable, stream.positionAt(onDisk));
         }
@@ -373,7 +373,7 @@ final class RespReplica implements Replica {
     /// Called once a second: sends a heartbeat if there is nothing else to send.
     void keepAlive() {
         synchronized (this) {
-            if (stage == Stage.WAIT_BGSAVE && ended == null && !isFull()) {
+            if (stage == Stage.WAIT_BGSAVE && endReason == null && !isFull()) {
                 push("\n");
             }
         }
@@ -383,18 +383,18 @@ final class RespReplica implements Replica {
     /// afterwards. The latter applies only to a client that sends one every second.
     boolean isSilentFor(int seconds) {
         return (stage == Stage.SEND_BULK || (speaksPsync && isOnline() && acknowledged >= 0))
-                && home.time().nowNs() - heardAtNs > TimeUnit.SECONDS.toNanos(seconds);
+                && owner.time().nowNs() - heardAtNs > TimeUnit.SECONDS.toNanos(seconds);
     }
 
     /// Bytes of the stream that were not sent to it yet.
     long behind() {
-        var stream = home.stream();
-        var from = place;
+        var stream = owner.stream();
+        var from = cursor;
         if (stream == null || from == null) {
             return 0;
         }
         synchronized (this) {
-            return stream.behind(from) + (stage == Stage.ONLINE ? underWay : 0);
+            return stream.behind(from) + (stage == Stage.ONLINE ? unsentBytes : 0);
         }
     }
 
@@ -404,7 +404,7 @@ final class RespReplica implements Replica {
             slowSinceNs = 0;
             return false;
         }
-        long now = home.time().nowNs();
+        long now = owner.time().nowNs();
         if (slowSinceNs == 0) {
             slowSinceNs = now;
         }
@@ -414,13 +414,13 @@ final class RespReplica implements Replica {
     @Override
     public void end(String reason) {
         synchronized (this) {
-            if (ended != null) {
+            if (endReason != null) {
                 return;
             }
-            ended = reason;
+            endReason = reason;
         }
         LOG.log(Level.INFO, "Closing the connection to {0}: {1}", new Object[] {name(), reason});
-        home.left(this);
+        owner.left(this);
         session.connection().close();
         LockSupport.unpark(thread);
     }

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
 
 /// All replicas of this node: Redpoll nodes, and replicas that use Redis's protocol. Safe for any thread.
-public final class Feeds {
+public final class ConnectedReplicas {
     private static final long NS_PER_SECOND = 1_000_000_000;
 
     /// Small enough that the messages in progress need little of the replica's heap.
@@ -20,7 +20,7 @@ public final class Feeds {
 
     public static final String TOO_MANY = "max number of replicas reached";
 
-    private final List<Replica> feeds = new CopyOnWriteArrayList<>();
+    private final List<Replica> connected = new CopyOnWriteArrayList<>();
     private final Quorum quorum = new Quorum();
     private final List<AcknowledgementListener> listeners = new CopyOnWriteArrayList<>();
     private final LongAdder fullSyncs = new LongAdder();
@@ -57,17 +57,17 @@ public final class Feeds {
         }
     }
 
-    public void add(Replica feed) {
-        if (feed instanceof GrpcReplica node) {
+    public void add(Replica replica) {
+        if (replica instanceof GrpcReplica node) {
             quorum.add(node.feed());
         }
-        feeds.add(feed);
+        connected.add(replica);
     }
 
-    public void remove(Replica feed) {
-        receivedByFormer.accumulate(feed.received());
-        feeds.remove(feed);
-        if (feed instanceof GrpcReplica node) {
+    public void remove(Replica replica) {
+        receivedByFormer.accumulate(replica.received());
+        connected.remove(replica);
+        if (replica instanceof GrpcReplica node) {
             quorum.remove(node.feed());
         }
     }
@@ -100,11 +100,11 @@ public final class Feeds {
     }
 
     public void endAll(String reason) {
-        feeds.forEach(feed -> feed.end(reason));
+        connected.forEach(replica -> replica.end(reason));
     }
 
     public boolean isEmpty() {
-        return feeds.isEmpty();
+        return connected.isEmpty();
     }
 
     /// The number of published messages that were not delivered to a replica. A message counts once for each
@@ -114,12 +114,12 @@ public final class Feeds {
     }
 
     public List<Replica> all() {
-        return feeds;
+        return connected;
     }
 
     /// The replicas that are Redpoll nodes.
     public List<GrpcReplica> nodes() {
-        return feeds.stream()
+        return connected.stream()
                 .filter(GrpcReplica.class::isInstance)
                 .map(GrpcReplica.class::cast)
                 .toList();
@@ -133,19 +133,19 @@ public final class Feeds {
 
     /// Whether a node that follows has a full disk.
     public boolean isAnyDiskFull() {
-        return nodes().stream().anyMatch(feed -> feed.progress().isDiskFull());
+        return nodes().stream().anyMatch(replica -> replica.progress().isDiskFull());
     }
 
     /// How many nodes follow and have room on their disks.
     public long nodesWithRoom() {
         return nodes().stream()
-                .filter(feed -> feed.isOnline() && !feed.progress().isDiskFull())
+                .filter(replica -> replica.isOnline() && !replica.progress().isDiskFull())
                 .count();
     }
 
     /// Whether another node follows and has the journal up to a position.
     public boolean isAnyNodeAt(long position) {
-        return nodes().stream().anyMatch(feed -> isAt(feed, position));
+        return nodes().stream().anyMatch(replica -> isAt(replica, position));
     }
 
     /// Like [#isAnyNodeAt(long)], for the nodes that an election could choose.
@@ -154,25 +154,25 @@ public final class Feeds {
     /// @param isStrict whether replicas with `replica-priority 0` can win. Otherwise they count only if all have it
     public boolean isAnySuccessorAt(long position, Collection<String> replicas, boolean isStrict) {
         var listed = nodes().stream()
-                .filter(feed -> replicas.contains(feed.nodeId()))
+                .filter(replica -> replicas.contains(replica.nodeId()))
                 .toList();
         var excluded = listed.stream()
                 .filter(GrpcReplica::isNeverElected)
                 .map(GrpcReplica::nodeId)
                 .toList();
         boolean allCount = isStrict || excluded.containsAll(replicas);
-        return listed.stream().anyMatch(feed -> isAt(feed, position) && (allCount || !feed.isNeverElected()));
+        return listed.stream().anyMatch(replica -> isAt(replica, position) && (allCount || !replica.isNeverElected()));
     }
 
-    private static boolean isAt(GrpcReplica feed, long position) {
-        return feed.isOnline() && feed.received() >= position;
+    private static boolean isAt(GrpcReplica replica, long position) {
+        return replica.isOnline() && replica.received() >= position;
     }
 
     /// How many replicas have the journal up to a position.
     public int received(long position) {
         int count = 0;
-        for (var feed : feeds) {
-            if (feed.isOnline() && feed.received() >= position) {
+        for (var replica : connected) {
+            if (replica.isOnline() && replica.received() >= position) {
                 count++;
             }
         }
@@ -193,8 +193,8 @@ public final class Feeds {
     /// How many replicas have the journal on disk up to a position.
     public int durable(long position) {
         int count = 0;
-        for (var feed : feeds) {
-            if (feed.isOnline() && feed.durable() >= position && feed.durable() > 0) {
+        for (var replica : connected) {
+            if (replica.isOnline() && replica.durable() >= position && replica.durable() > 0) {
                 count++;
             }
         }
@@ -203,10 +203,10 @@ public final class Feeds {
 
     /// How many connected replicas have sent something within this many seconds. As in Redis, fractions of a
     /// second are ignored.
-    public int good(int lagSecondsMax, long nowNs) {
+    public int countInSync(int lagSecondsMax, long nowNs) {
         int count = 0;
-        for (var feed : feeds) {
-            if (feed.isOnline() && (nowNs - feed.heardAtNs()) / NS_PER_SECOND <= lagSecondsMax) {
+        for (var replica : connected) {
+            if (replica.isOnline() && (nowNs - replica.heardAtNs()) / NS_PER_SECOND <= lagSecondsMax) {
                 count++;
             }
         }

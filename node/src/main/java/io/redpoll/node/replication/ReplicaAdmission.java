@@ -2,7 +2,7 @@ package io.redpoll.node.replication;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.netty.channel.SingleThreadEventLoop;
-import io.redpoll.node.replication.stream.Feeds;
+import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.GrpcLink;
 import io.redpoll.node.replication.stream.GrpcReplica;
 import io.redpoll.node.replication.stream.LocalData;
@@ -25,7 +25,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether a replica may replicate from this node, and creates its [GrpcReplica].
-final class FeedAdmission {
+final class ReplicaAdmission {
     private static final int REFUSED_MAX = 16;
     private static final int HOST_LENGTH_MAX = 255;
 
@@ -36,19 +36,19 @@ final class FeedAdmission {
     private final NodeIdentity identity;
     private final Master self;
     private final LocalData data;
-    private final Feeds feeds;
+    private final ConnectedReplicas replicas;
     private final BooleanSupplier hasSentinels;
 
     /// @param self the id and address under which replicas follow this node
     /// @param hasSentinels whether any sentinel watches this node
-    FeedAdmission(
+    ReplicaAdmission(
             ShardRole role,
             RoleChanges changes,
             CurrentRole currentRole,
             NodeIdentity identity,
             Master self,
             LocalData data,
-            Feeds feeds,
+            ConnectedReplicas replicas,
             BooleanSupplier hasSentinels) {
         this.role = role;
         this.changes = changes;
@@ -56,7 +56,7 @@ final class FeedAdmission {
         this.identity = identity;
         this.self = self;
         this.data = data;
-        this.feeds = feeds;
+        this.replicas = replicas;
         this.hasSentinels = hasSentinels;
     }
 
@@ -77,11 +77,11 @@ final class FeedAdmission {
             return refusal("it has the ID of this node: each node needs a directory of its own (dir)");
         }
         if (isFull()) {
-            return refusal(Feeds.TOO_MANY);
+            return refusal(ConnectedReplicas.TOO_MANY);
         }
-        var following = currentRole.masterLink();
-        if (!role.isMaster() && following instanceof GrpcLink && !mayFollowReplica(hello)) {
-            var master = following.master();
+        var link = currentRole.masterLink();
+        if (!role.isMaster() && link instanceof GrpcLink && !mayFollowReplica(hello)) {
+            var master = link.master();
             return refusal("not the master: following " + master).toBuilder()
                     .setMasterHost(master.host())
                     .setMasterPort(master.port())
@@ -91,7 +91,7 @@ final class FeedAdmission {
             return null;
         }
         noteRefused(hello, host);
-        return refusal(whyNoUpstream(following, hello, host));
+        return refusal(whyNoUpstream(link, hello, host));
     }
 
     private synchronized void noteRefused(Hello hello, String host) {
@@ -117,7 +117,7 @@ final class FeedAdmission {
     }
 
     private boolean isFull() {
-        return feeds.nodes().size() >= Feeds.REPLICAS_MAX;
+        return replicas.nodes().size() >= ConnectedReplicas.REPLICAS_MAX;
     }
 
     /// Whether a replica may replicate from this node although this node is itself a replica.
@@ -129,14 +129,16 @@ final class FeedAdmission {
                 && (hello.getNeverElected() || !hasSentinels.getAsBoolean());
     }
 
-    private static String whyNoUpstream(@Nullable MasterLink following, Hello hello, String host) {
-        if (following == null) {
+    private static String whyNoUpstream(@Nullable MasterLink link, Hello hello, String host) {
+        if (link == null) {
             return "not the master";
         }
-        var master = following.master();
-        boolean isCircle = master.id().equals(hello.getNodeId())
+        var master = link.master();
+        boolean isCycle = master.id().equals(hello.getNodeId())
                 || (master.host().equals(host) && master.port() == hello.getPort());
-        return isCircle ? MasterCheck.CIRCLE : "it is a replica and not connected to its own master " + master;
+        return isCycle
+                ? MasterCheck.REPLICATION_CYCLE
+                : "it is a replica and not connected to its own master " + master;
     }
 
     Refusal refusal(String reason) {
@@ -148,17 +150,21 @@ final class FeedAdmission {
 
     /// Registers a replica, which the caller then starts; null if this node has just stepped down or become full.
     @Nullable
-    GrpcReplica feed(
-            Hello hello, String host, ServerCallStreamObserver<MasterMessage> down, SingleThreadEventLoop loop) {
+    GrpcReplica register(
+            Hello hello,
+            String host,
+            ServerCallStreamObserver<MasterMessage> replicaStream,
+            SingleThreadEventLoop loop) {
         synchronized (role) {
             var upstream = currentRole.upstream();
             if (upstream == null || isFull()) {
                 return null;
             }
             var term = new Feed.Term(self, identity.shardId(), identity.replacedShardId(), upstream);
-            var feed = new GrpcReplica(data, feeds, term, hello, host, down, loop, currentRole::upstream);
-            feeds.add(feed);
-            return feed;
+            var replica =
+                    new GrpcReplica(data, replicas, term, hello, host, replicaStream, loop, currentRole::upstream);
+            replicas.add(replica);
+            return replica;
         }
     }
 }
