@@ -329,7 +329,7 @@ final class Execution implements KeyChangeListener {
     }
 
     @Override
-    public void told(int database, Slice key, Event event) {
+    public void onEvent(int database, Slice key, Event event) {
         notifier.onEvent(database, key, event);
     }
 

@@ -187,7 +187,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     public void changed(int database, Slice key, Event event) {}
 
     @Override
-    public void told(int database, Slice key, Event event) {}
+    public void onEvent(int database, Slice key, Event event) {}
 
     @Override
     public boolean isBehind() {

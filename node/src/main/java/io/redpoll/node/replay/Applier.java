@@ -491,7 +491,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     @Override
-    public void told(int database, Slice key, Event event) {
+    public void onEvent(int database, Slice key, Event event) {
         notifier.onEvent(database, key, event);
     }
 

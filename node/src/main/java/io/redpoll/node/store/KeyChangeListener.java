@@ -14,7 +14,7 @@ public interface KeyChangeListener {
         public void changed(int database, Slice key, Event event) {}
 
         @Override
-        public void told(int database, Slice key, Event event) {}
+        public void onEvent(int database, Slice key, Event event) {}
 
         @Override
         public void removed(int database, Slice key, Removal why) {}
@@ -29,7 +29,7 @@ public interface KeyChangeListener {
     /// Called for an additional event of a change that was already reported: SET with an expiry time reports
     /// `expire` after `set`, and SREM of the last member reports `del` after `srem`. Only while
     /// [Access#watching(boolean)] is on.
-    void told(int database, Slice key, Event event);
+    void onEvent(int database, Slice key, Event event);
 
     /// Called before the store removes an expired or evicted key; the key still exists. If a command found the key,
     /// this call comes before the command's own change, so that the journal gets a DEL first.

@@ -153,8 +153,8 @@ public abstract class RecordAccess {
         this.listener = listener;
     }
 
-    /// Sets whether [KeyChangeListener#changed(int, Slice, Event)] and [KeyChangeListener#told(int, Slice, Event)]
-    /// are called; initially false.
+    /// Sets whether [KeyChangeListener#changed(int, Slice, Event)] and
+    /// [KeyChangeListener#onEvent(int, Slice, Event)] are called; initially false.
     public void watching(boolean on) {
         this.watching = on;
     }
@@ -392,7 +392,7 @@ public abstract class RecordAccess {
     /// Reports an additional event for a change that was already counted.
     void reportEvent(Slice key, Event event) {
         if (watching) {
-            listener.told(table.database().number, key, event);
+            listener.onEvent(table.database().number, key, event);
         }
     }
 

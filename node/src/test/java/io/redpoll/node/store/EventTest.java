@@ -25,7 +25,7 @@ final class EventTest {
             }
 
             @Override
-            public void told(int database, Slice key, Event event) {
+            public void onEvent(int database, Slice key, Event event) {
                 heard.add("(" + event.word + " " + key + ")");
             }
 

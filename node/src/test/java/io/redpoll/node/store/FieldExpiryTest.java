@@ -35,7 +35,7 @@ class FieldExpiryTest {
             public void changed(int database, Slice key, Event event) {}
 
             @Override
-            public void told(int database, Slice key, Event event) {}
+            public void onEvent(int database, Slice key, Event event) {}
 
             @Override
             public void removed(int database, Slice key, Removal why) {

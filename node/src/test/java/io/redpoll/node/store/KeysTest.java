@@ -152,7 +152,7 @@ class KeysTest {
             }
 
             @Override
-            public void told(int database, Slice key, Event event) {
+            public void onEvent(int database, Slice key, Event event) {
                 heard.add("(" + event.word + " " + key + ")");
             }
 

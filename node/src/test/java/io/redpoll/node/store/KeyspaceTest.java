@@ -150,7 +150,7 @@ class KeyspaceTest {
             public void changed(int database, Slice key, Event event) {}
 
             @Override
-            public void told(int database, Slice key, Event event) {}
+            public void onEvent(int database, Slice key, Event event) {}
 
             @Override
             public void removed(int database, Slice key, Removal why) {
