@@ -28,6 +28,7 @@ class PackageDependenciesTest {
     private static final List<List<String>> LINES = List.of(
             List.of("metrics"),
             List.of("config", "memory"),
+            List.of("module"),
             List.of("store", "journal", "tls"),
             List.of("rdb"),
             List.of("error"),

@@ -13,6 +13,8 @@ public enum Group {
     HASH(Category.HASH),
     HYPERLOGLOG(Category.HYPERLOGLOG),
     LIST(Category.LIST),
+    /// Each command declares the category of its data type.
+    MODULE,
     PUBSUB,
     SCRIPTING(Category.SCRIPTING),
     SENTINEL,

@@ -1,15 +1,15 @@
 package io.redpoll.node.introspection;
 
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.module.ModuleOutput;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.node.store.Strings;
 import io.redpoll.node.store.Type;
 import io.redpoll.node.store.stream.StreamContent;
+import io.redpoll.platform.bytes.Doubles;
 import io.redpoll.platform.bytes.Slice;
-import java.math.BigDecimal;
-import java.math.MathContext;
-import java.math.RoundingMode;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -87,11 +87,18 @@ final class Digest {
 
     private void elements(ElementIterator value, long expiresAtMs) {
         mix(value.type());
-        if (value.type() == Type.STREAM) {
+        var module = value.moduleType();
+        if (module != null) {
+            module.save(value.moduleRoot(), new ModuleItems());
+        } else if (value.type() == Type.STREAM) {
             stream(value.stream());
-            expiry(expiresAtMs);
-            return;
+        } else {
+            collection(value);
         }
+        expiry(expiresAtMs);
+    }
+
+    private void collection(ElementIterator value) {
         while (value.next()) {
             switch (value.type()) {
                 case Type.LIST -> mix(value.name());
@@ -114,7 +121,23 @@ final class Digest {
                 default -> throw CommandException.error("DEBUG has no digest for values of type " + value.type());
             }
         }
-        expiry(expiresAtMs);
+    }
+
+    private final class ModuleItems implements ModuleOutput {
+        @Override
+        public void unsigned(long value) {
+            mix(ByteBuffer.allocate(Long.BYTES).putLong(value).array());
+        }
+
+        @Override
+        public void real(double value) {
+            unsigned(Double.doubleToLongBits(value));
+        }
+
+        @Override
+        public void string(Slice value) {
+            mix(value);
+        }
     }
 
     /// Digests the entries of a stream, but not its groups, as in Redis.
@@ -131,23 +154,7 @@ final class Digest {
     /// Formats a score as `printf("%.17g")` does, like Redis 7.0, so that our digests can be compared with those of
     /// Redis.
     private static byte[] text(double score) {
-        return exact(score).getBytes(StandardCharsets.US_ASCII);
-    }
-
-    private static String exact(double score) {
-        if (Double.isInfinite(score)) {
-            return score < 0 ? "-inf" : "inf";
-        }
-        if (score == 0) {
-            return Double.doubleToRawLongBits(score) == 0 ? "0" : "-0";
-        }
-        var digits = new BigDecimal(score)
-                .round(new MathContext(17, RoundingMode.HALF_EVEN))
-                .stripTrailingZeros();
-        int exponent = digits.precision() - digits.scale() - 1;
-        return exponent >= -4 && exponent < 17
-                ? digits.toPlainString()
-                : "%se%+03d".formatted(digits.movePointLeft(exponent).toPlainString(), exponent);
+        return Doubles.withDigits(score, 17).getBytes(StandardCharsets.US_ASCII);
     }
 
     private void expiry(long expiresAtMs) {

@@ -66,7 +66,8 @@ public final class KeyspaceRdbSink implements RdbSink {
             case Type.SET -> access.sets().changed(Event.RESTORE);
             case Type.SORTED_SET -> access.sortedSets().changed(Event.RESTORE);
             case Type.STREAM -> access.streams().changed(Event.RESTORE);
-            default -> {}
+            case Type.NONE -> {}
+            default -> access.moduleValues().changed(key, Event.RESTORE);
         }
         if (expiresAtMs != Strings.NO_EXPIRY && claimed != Type.NONE) {
             access.keys().expireSilently(key, expiresAtMs);
@@ -78,9 +79,13 @@ public final class KeyspaceRdbSink implements RdbSink {
         if (claimed == type) {
             return false;
         }
+        replaceOldValue(type);
+        return true;
+    }
+
+    private void replaceOldValue(int type) {
         claimed = type;
         access.keys().makeRoom(key);
-        return true;
     }
 
     @Override
@@ -126,6 +131,15 @@ public final class KeyspaceRdbSink implements RdbSink {
             access.sortedSets().claim(key);
         }
         access.sortedSets().load(member, score);
+    }
+
+    @Override
+    public void module(RdbModuleValue value) throws RdbException {
+        access.requireLoadRoom(value.bytes());
+        var values = access.moduleValues();
+        long root = value.load(values.cache());
+        replaceOldValue(value.type().code());
+        values.create(key, value.type(), root);
     }
 
     @Override

@@ -139,7 +139,8 @@ public final class RdbFile implements AutoCloseable {
             out.write(footer.array());
         }
 
-        private int read(int first) throws RdbException {
+        /// Returns false, and stops before the value, if that belongs to a module type that the node lacks.
+        private boolean read(int first) throws RdbException {
             expiresAtMs = 0;
             idleSeconds = -1;
             frequency = -1;
@@ -156,10 +157,11 @@ public final class RdbFile implements AutoCloseable {
             typeAt = reader.position() - 1;
             key = reader.key();
             valueAt = reader.position();
-            if (code != RdbType.MODULE) {
-                reader.skipValue(code);
+            if (reader.isUnsupportedModule(code)) {
+                return false;
             }
-            return code;
+            reader.skipValue(code);
+            return true;
         }
     }
 
@@ -203,10 +205,10 @@ public final class RdbFile implements AutoCloseable {
                     case RdbOpcode.FUNCTION_OF_CANDIDATES ->
                         throw new RdbException("it contains data that no node can load");
                     default -> {
-                        if (entry.read(code) == RdbType.MODULE) {
-                            skipModuleData(reader, visitor);
-                        } else {
+                        if (entry.read(code)) {
                             visitor.entry(entry);
+                        } else {
+                            skipModuleData(reader, visitor);
                         }
                     }
                 }
@@ -222,7 +224,7 @@ public final class RdbFile implements AutoCloseable {
     }
 
     private static void skipModuleData(RdbReader reader, Visitor visitor) throws RdbException {
-        var type = reader.moduleType();
+        var type = reader.moduleName();
         if (!visitor.skipsModuleData(type)) {
             throw new RdbException("it holds data of the module type '" + type + "', which no node can load");
         }

@@ -146,7 +146,7 @@ public final class RdbLoad {
                 throw new RdbException("it holds a function as only release candidates of Redis 7.0 wrote it");
             case RdbOpcode.MODULE_AUX ->
                 throw new RdbException(
-                        "it holds data of the module '" + reader.moduleType() + "', and there are no modules here");
+                        "it holds data of the module '" + reader.moduleName() + "', which is not supported");
             default -> throw new AssertionError(code);
         }
     }

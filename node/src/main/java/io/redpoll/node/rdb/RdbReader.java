@@ -1,5 +1,6 @@
 package io.redpoll.node.rdb;
 
+import io.redpoll.node.module.ModuleType;
 import io.redpoll.node.rdb.PackedEntries.Format;
 import io.redpoll.node.store.Hashes;
 import io.redpoll.node.store.Strings;
@@ -39,7 +40,6 @@ public final class RdbReader implements AutoCloseable {
     private static final int AUX_BYTES_MAX = 256 << 10;
 
     private static final int ENCODED = 3;
-    private static final String MODULE_ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
     private final long start;
     private final long end;
@@ -156,9 +156,10 @@ public final class RdbReader implements AutoCloseable {
                 }
                 yield true;
             }
-            case RdbType.MODULE ->
-                throw new RdbException(
-                        "it is a value of the module type '" + moduleType() + "', and there are no modules here");
+            case RdbType.MODULE -> {
+                sink.module(new RdbModuleValue(moduleType(), this, first));
+                yield true;
+            }
             default -> throw new RdbException("values of type " + type + " are not supported");
         };
     }
@@ -236,6 +237,10 @@ public final class RdbReader implements AutoCloseable {
             }
             case RdbType.STREAM, RdbType.STREAM_2, RdbType.STREAM_3, RdbType.STREAM_4 ->
                 RdbStreamReader.skip(type, this);
+            case RdbType.MODULE -> {
+                moduleType();
+                skipModuleData();
+            }
             default -> value(type, RdbSink.IGNORING); // which throws an exception with the reason
         }
     }
@@ -282,26 +287,38 @@ public final class RdbReader implements AutoCloseable {
         return expanded;
     }
 
-    /// The name of a module's type: nine characters of six bits, followed by ten bits for the version (module.c).
-    String moduleType() throws RdbException {
-        long id = length();
-        var name = new StringBuilder();
-        for (int i = 0; i < 9; i++) {
-            name.append(MODULE_ALPHABET.charAt((int) (id >>> (58 - 6 * i)) & 63));
-        }
-        return name.toString();
+    /// Reads the id of a [module's data][RdbModules], and returns its name.
+    String moduleName() throws RdbException {
+        return RdbModules.name(length());
     }
 
-    /// Skips the data after a module's type: a sequence of values, each preceded by an opcode for its kind, ending with
-    /// opcode 0.
+    private ModuleType moduleType() throws RdbException {
+        long id = length();
+        var type = RdbModules.type(id);
+        if (type == null) {
+            throw RdbModules.unsupported(id);
+        }
+        return type;
+    }
+
+    /// Whether the next value, which has this type, belongs to a module type that the node lacks. Does not change the
+    /// position of the reader.
+    boolean isUnsupportedModule(int type) throws RdbException {
+        long here = at;
+        boolean isUnsupported = type == RdbType.MODULE && RdbModules.type(length()) == null;
+        at = here;
+        return isUnsupported;
+    }
+
+    /// Skips the items after the id of a module's data.
     void skipModuleData() throws RdbException {
-        for (long kind = count(); kind != 0; kind = count()) {
+        for (long kind = count(); kind != RdbModules.END; kind = count()) {
             switch ((int) Math.min(kind, Integer.MAX_VALUE)) {
-                case 1, 2 -> length();
-                case 3 -> skip(Float.BYTES);
-                case 4 -> skip(Double.BYTES);
-                case 5 -> skipString();
-                default -> throw new RdbException("data of a module is damaged");
+                case RdbModules.SIGNED, RdbModules.UNSIGNED -> length();
+                case RdbModules.FLOAT -> skip(Float.BYTES);
+                case RdbModules.DOUBLE -> skip(Double.BYTES);
+                case RdbModules.STRING -> skipString();
+                default -> throw new RdbException(RdbModules.DAMAGED);
             }
         }
     }

@@ -5,8 +5,9 @@ import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Slice;
 import java.util.function.IntFunction;
 
-/// Receives a value that an [RdbReader] reads, in order: one call for a string, one for each element of a collection,
-/// and further calls after the entries of a stream. Slices are valid during the call only.
+/// Receives a value that an [RdbReader] reads, in order: one call for a string or a module's value, one for each
+/// element of a collection, and further calls after the entries of a stream. Slices are valid during the
+/// call only.
 public interface RdbSink {
     /// Ignores everything: used to find out whether a value can be read, and where it ends.
     RdbSink IGNORING = new RdbSink() {
@@ -39,6 +40,9 @@ public interface RdbSink {
 
         @Override
         public void pending(StreamId id, long deliveredMs, long deliveries) {}
+
+        @Override
+        public void module(RdbModuleValue value) {}
     };
 
     void string(Slice value);
@@ -53,6 +57,8 @@ public interface RdbSink {
     void element(Slice element);
 
     void scored(Slice member, double score);
+
+    void module(RdbModuleValue value) throws RdbException;
 
     /// Begins a chunk of a stream. Its entries follow, if it has any. The names are valid until the next chunk.
     default void chunk(SharedNames shared) {}

@@ -14,6 +14,7 @@ import io.redpoll.platform.bytes.Slice;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -393,7 +394,7 @@ public final class RdbWriter implements AutoCloseable {
                 }
             }
             case Type.STREAM -> RdbStreams.write(value.stream(), this);
-            default -> throw new AssertionError("no RDB for type " + value.type());
+            default -> RdbModules.write(Objects.requireNonNull(value.moduleType()), value.moduleRoot(), this);
         }
     }
 

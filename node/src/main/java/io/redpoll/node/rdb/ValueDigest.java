@@ -1,5 +1,6 @@
 package io.redpoll.node.rdb;
 
+import io.redpoll.node.module.ModuleOutput;
 import io.redpoll.node.store.HyperLogLogs;
 import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Slice;
@@ -53,6 +54,27 @@ final class ValueDigest implements RdbSink {
     @Override
     public void field(Slice field, Slice value, long expiresAtMs) {
         sum += mix(mix(mix(5, field.hash()), value.hash()), expiresAtMs);
+    }
+
+    @Override
+    public void module(RdbModuleValue value) throws RdbException {
+        sum = mix(9, RdbModules.id(value.type()));
+        value.writeTo(new ModuleOutput() {
+            @Override
+            public void unsigned(long number) {
+                sum = mix(sum, number);
+            }
+
+            @Override
+            public void real(double number) {
+                unsigned(Double.doubleToLongBits(number));
+            }
+
+            @Override
+            public void string(Slice text) {
+                unsigned(text.hash());
+            }
+        });
     }
 
     @Override

@@ -93,6 +93,11 @@ public final class ValueSize implements RdbSink {
         bytes += MEMBER_BYTES + SCORE_BYTES + member.length();
     }
 
+    @Override
+    public void module(RdbModuleValue value) {
+        bytes += value.bytes();
+    }
+
     /// Counts shared names for each entry, because the store makes its own chunks, and may not share them.
     @Override
     public void entry(StreamId id, IntFunction<Slice> words, int pairs) {

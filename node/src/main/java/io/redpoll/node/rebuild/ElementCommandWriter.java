@@ -5,6 +5,7 @@ import io.redpoll.node.store.Strings;
 import io.redpoll.node.store.Type;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
+import java.util.Objects;
 
 /// Writes a collection as the commands that rebuild it, each with a limited number of elements.
 final class ElementCommandWriter {
@@ -31,7 +32,9 @@ final class ElementCommandWriter {
             case Type.LIST -> names(RPUSH, key, value, text, between);
             case Type.SORTED_SET -> sortedSet(key, value, text, between);
             case Type.STREAM -> StreamCommandWriter.write(key, value.stream(), text, between);
-            default -> throw new AssertionError("no command builds a value of type " + value.type());
+            default ->
+                Objects.requireNonNull(value.moduleType())
+                        .rebuild(value.moduleRoot(), new ModuleCommandWriter(key, text, between));
         }
     }
 

@@ -114,7 +114,7 @@ public final class PartialCopy {
 
         @Override
         public void elements(int database, Slice name, ElementIterator value, long expiresAtMs, int mark) {
-            if (!keepsType(value.type())) {
+            if (!keepsType(value.type()) || value.moduleType() != null) {
                 return;
             }
             if (type == Type.STREAM && value.count() > 0) {

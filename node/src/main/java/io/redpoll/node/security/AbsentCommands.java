@@ -10,7 +10,7 @@ final class AbsentCommands {
     /// The subcommands of CLUSTER are here because some exist only in cluster mode, and those of CLIENT because a
     /// sentinel lacks them.
     private static final Set<String> NAMES = Set.of("""
-            @array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk
+            @array
             arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop
             arring arscan arseek arset increx trimslots xnack
             vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
@@ -26,9 +26,10 @@ final class AbsentCommands {
             sentinel|replicas sentinel|reset sentinel|sentinels sentinel|set sentinel|simulate-failure
             sentinel|slaves""".split("\\s+", -1));
 
-    /// The commands of the modules that come with Redis 8.
+    /// The commands and categories of all modules that come with Redis 8.
     private static final Pattern OF_MODULES =
-            Pattern.compile("(bf|cf|cms|_?ft|json|search|tdigest|timeseries|topk|ts)\\.[\\w|-]{1,64}");
+            Pattern.compile("(bf|cf|cms|_?ft|json|search|tdigest|timeseries|topk|ts)\\.[\\w|-]{1,64}"
+                    + "|@(bloom|cms|cuckoo|json|search|tdigest|timeseries|topk)");
 
     private AbsentCommands() {}
 

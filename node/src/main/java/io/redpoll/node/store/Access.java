@@ -9,8 +9,6 @@ import io.redpoll.platform.bytes.Slice;
 
 /// One thread's handle to the keyspace: its reusable operations for each data type, on top of [RecordAccess].
 ///
-/// A new data type needs no field here. Its operations class takes a [RecordAccess], and a command creates it.
-///
 /// Used by one thread at a time. A thread that works on a slot holds the slot's lock, unless a method says that it
 /// takes the lock itself or needs none.
 public final class Access extends RecordAccess {
@@ -31,6 +29,7 @@ public final class Access extends RecordAccess {
     private final Streams streams;
     private final Sets sets;
     private final Sets otherSets;
+    private final ModuleValues moduleValues = new ModuleValues(this);
     private final Eviction eviction;
     private final Expiry expiry;
     private final Prefetcher prefetcher;
@@ -96,6 +95,10 @@ public final class Access extends RecordAccess {
 
     public SortedSets sortedSets() {
         return sortedSets;
+    }
+
+    public ModuleValues moduleValues() {
+        return moduleValues;
     }
 
     public Keys keys() {

@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.module.ModuleType;
 import io.redpoll.node.store.listpack.Listpack;
 import io.redpoll.node.store.listpack.ListpackText;
 import io.redpoll.node.store.stream.StreamContent;
@@ -95,6 +96,7 @@ public final class ElementIterator {
                 list.open(kind, value);
             }
             case Encoding.STREAM -> count = (int) stream().length();
+            case Encoding.MODULE -> count = 0;
             default -> throw new AssertionError("no elements are known of encoding " + encoding);
         }
         return this;
@@ -175,6 +177,15 @@ public final class ElementIterator {
     /// The content of a stream, whose entries have an iterator of their own.
     public StreamContent stream() {
         return stream.open(value);
+    }
+
+    /// The type of a value that has no elements, but a [root][#moduleRoot()]; null for the other types.
+    public @Nullable ModuleType moduleType() {
+        return Type.of(type) instanceof ModuleValueType(var module) ? module : null;
+    }
+
+    public long moduleRoot() {
+        return Memory.getLong(value);
     }
 
     /// Whether the value is a set that contains only integers, in ascending order (an intset).

@@ -30,6 +30,9 @@ final class Encoding {
     /// it is short, which OBJECT ENCODING shows.
     static final int EDITED = 8;
 
+    /// The address of the root of a [module type's][ModuleValueType] value.
+    static final int MODULE = 9;
+
     private static final int SHIFT = 4;
 
     private Encoding() {}

@@ -74,6 +74,9 @@ public enum Event {
     XGROUP_CREATECONSUMER(EventClass.STREAM, "xgroup-createconsumer"),
     XGROUP_DELCONSUMER(EventClass.STREAM, "xgroup-delconsumer"),
 
+    /// A write for which Redis has no notification.
+    UNPUBLISHED(EventClass.MODULE, ""),
+
     /// The key has expired. Reported by [KeyChangeListener#removed(int, io.redpoll.platform.bytes.Slice, Removal)],
     /// not by a command.
     EXPIRED(EventClass.EXPIRED, "expired"),

@@ -1,6 +1,7 @@
 package io.redpoll.node.store;
 
 import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.MurmurHash;
 import io.redpoll.platform.bytes.Slice;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -172,7 +173,7 @@ final class HyperLogLogSketch {
 
     /// Adds an element; returns whether a register has changed.
     boolean add(Slice element) {
-        long hash = hash(element.address(), element.length());
+        long hash = MurmurHash.of(element.address(), element.length(), HASH_SEED);
         int run = Long.numberOfTrailingZeros((hash >>> 14) | (1L << 50)) + 1;
         return raise((int) hash & (REGISTERS - 1), run);
     }
@@ -463,25 +464,5 @@ final class HyperLogLogSketch {
             Memory.putByte(at, (byte) (0x40 | ((span - 1) >> 8)));
             Memory.putByte(at + 1, (byte) (span - 1));
         }
-    }
-
-    /// MurmurHash64A (Austin Appleby, public domain).
-    static long hash(long address, int length) {
-        long factor = 0xc6a4a7935bd1e995L;
-        long hash = HASH_SEED ^ (length * factor);
-        long at = address;
-        long end = address + (length & ~7);
-        for (; at < end; at += 8) {
-            long word = Memory.getLong(at) * factor;
-            hash = (hash ^ (word ^ (word >>> 47)) * factor) * factor;
-        }
-        if ((length & 7) != 0) {
-            for (int i = (length & 7) - 1; i >= 0; i--) {
-                hash ^= (Memory.getByte(at + i) & 0xffL) << (i << 3);
-            }
-            hash *= factor;
-        }
-        hash = (hash ^ (hash >>> 47)) * factor;
-        return hash ^ (hash >>> 47);
     }
 }

@@ -1,10 +1,12 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.module.ModuleType;
 import io.redpoll.platform.bytes.Slice;
+import java.util.List;
 
 /// The types of values, with the numbers that records contain: Redis's object types (server.h, OBJ_STRING and so on).
 ///
-/// A new data type is registered here, with its number and its [ValueType].
+/// A new data type is registered here, with its number and its [ValueType], or as a [ModuleType].
 public final class Type {
     public static final int NONE = -1;
     public static final int STRING = 0;
@@ -13,6 +15,8 @@ public final class Type {
     public static final int SORTED_SET = 3;
     public static final int HASH = 4;
     public static final int STREAM = 6;
+
+    private static final List<ModuleType> MODULES = List.of();
 
     /// A record has four bits for the number.
     private static final ValueType[] BY_CODE = new ValueType[16];
@@ -24,6 +28,10 @@ public final class Type {
         BY_CODE[SORTED_SET] = new SortedSetType();
         BY_CODE[HASH] = new HashType();
         BY_CODE[STREAM] = new StreamType();
+        for (var module : MODULES) {
+            assert BY_CODE[module.code()] == null : module.name() + " has the number of another type";
+            BY_CODE[module.code()] = new ModuleValueType(module);
+        }
     }
 
     private Type() {}
@@ -31,6 +39,11 @@ public final class Type {
     /// @param code not [#NONE]
     static ValueType of(int code) {
         return BY_CODE[code];
+    }
+
+    /// The types that Redis has in modules.
+    public static List<ModuleType> modules() {
+        return MODULES;
     }
 
     /// The name for the command TYPE; `none` for [#NONE].

@@ -11,7 +11,7 @@ import io.redpoll.node.memory.SlabCache;
 /// of them. Implementations have no state; the caller has locked the slot, or owns the value.
 interface ValueType {
 
-    /// The name for TYPE and SCAN, in lower case.
+    /// The name for TYPE and SCAN.
     String name();
 
     /// Redis's name for the encoding of a value, for OBJECT ENCODING. Called for every encoding.

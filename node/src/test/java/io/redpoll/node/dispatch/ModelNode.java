@@ -439,7 +439,7 @@ public final class ModelNode implements AutoCloseable {
             var shown = new ArrayList<String>();
             if (value.type() == Type.STREAM) {
                 streams.add(latin(key));
-            } else {
+            } else if (value.moduleType() == null) { // otherwise, only the digests are compared
                 while (value.next()) {
                     shown.add(latin(value.name())
                             + (value.type() == Type.HASH ? "=" + latin(value.value()) + until(value.expiresAt()) : "")

@@ -162,9 +162,9 @@ class RdbLoadTest {
     void whatCannotBeHereIsNamed() {
         // the first 54 bits of the module id are 0, which encodes the name AAAAAAAAA
         var module = bytes("REDIS0010", 0xfe, 0, 7, 1, "k", 0x81, 0, 0, 0, 0, 0, 0, 0, 1, 0xff);
-        assertRefused(module, "it is a value of the module type 'AAAAAAAAA', and there are no modules here");
+        assertRefused(module, "it is a value of the module type 'AAAAAAAAA' in version 1, which is not supported");
         var data = bytes("REDIS0010", 0xf7, 0x81, 0, 0, 0, 0, 0, 0, 0, 1, 0xff);
-        assertRefused(data, "it holds data of the module 'AAAAAAAAA', and there are no modules here");
+        assertRefused(data, "it holds data of the module 'AAAAAAAAA', which is not supported");
         assertRefused(bytes("REDIS0010", 0xfe, 16, 0xff), "it has keys in database 16, and there are 16 here");
         assertRefused(bytes("REDIS0042", 0xff), "it has version 42 of the format, which is not supported");
         assertRefused(bytes("REDIS0010", 77, 1, "k"), "values of type 77 are not supported");

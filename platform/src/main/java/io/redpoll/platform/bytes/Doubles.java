@@ -1,6 +1,8 @@
 package io.redpoll.platform.bytes;
 
 import java.math.BigDecimal;
+import java.math.MathContext;
+import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
@@ -54,6 +56,23 @@ public final class Doubles {
     public static double parse(long address, int length) {
         double quick = parseQuickly(address, length);
         return Double.isNaN(quick) ? parseText(text(address, length), false) : quick;
+    }
+
+    /// Formats a number like `printf("%.*g", digits, value)`. It must not be NaN.
+    public static String withDigits(double value, int digits) {
+        if (Double.isInfinite(value)) {
+            return value < 0 ? "-inf" : "inf";
+        }
+        if (value == 0) {
+            return Double.doubleToRawLongBits(value) == 0 ? "0" : "-0";
+        }
+        var rounded = new BigDecimal(value)
+                .round(new MathContext(digits, RoundingMode.HALF_EVEN))
+                .stripTrailingZeros();
+        int exponent = rounded.precision() - rounded.scale() - 1;
+        return exponent >= -4 && exponent < digits
+                ? rounded.toPlainString()
+                : "%se%+03d".formatted(rounded.movePointLeft(exponent).toPlainString(), exponent);
     }
 
     /// Like [#parse(long, int)], but more tolerant, like Redis for the ends of ranges (t_zset.c, zslParseRange): blanks

@@ -1,0 +1,18 @@
+package io.redpoll.node.module;
+
+import io.redpoll.platform.bytes.Slice;
+
+/// Receives the commands that rebuild the value of one key.
+public interface CommandOutput {
+    /// Begins a command whose first argument is the key.
+    ///
+    /// @param arguments how many follow the key
+    void command(String name, int arguments);
+
+    void argument(long value);
+
+    void argument(byte[] value);
+
+    /// The value is valid during the call only.
+    void argument(Slice value);
+}

@@ -1,0 +1,15 @@
+package io.redpoll.node.module;
+
+import io.redpoll.platform.bytes.Slice;
+
+/// Reads the items that a [ModuleOutput] has written. Each method throws if the next item is damaged or has another
+/// kind.
+public interface ModuleInput {
+    /// A number of 64 bits; negative if the highest is set.
+    long unsigned() throws ModuleDataException;
+
+    double real() throws ModuleDataException;
+
+    /// Valid until the next item is read.
+    Slice string() throws ModuleDataException;
+}

@@ -1,0 +1,54 @@
+package io.redpoll.node.module;
+
+import io.redpoll.node.memory.SlabCache;
+import java.util.function.LongBinaryOperator;
+
+/// A data type whose values the store treats as opaque: everything that the node needs, apart from the commands. No
+/// method has a default, because a forgotten one would leak memory or lose data.
+///
+/// A value consists of blocks of the slab. Its key's record holds only the address of one of them, the *root*.
+/// Implementations have no state; the caller has locked the slot, or owns the value.
+public interface ModuleType {
+    /// The number in the records, from 7 to 15. It is never written to a file.
+    int code();
+
+    /// Redis's name, for TYPE, SCAN and RDB files: nine letters, digits, `-` or `_`.
+    String name();
+
+    /// The version of Redis's encoding that [#save] writes and [#load] reads, from 0 to 1023.
+    int version();
+
+    /// About how many blocks there are to free.
+    long blocks(long root);
+
+    /// The memory of all blocks, as the allocator rounds it.
+    long bytes(long root);
+
+    /// Frees all blocks.
+    void free(SlabCache cache, long root);
+
+    /// Makes a deep copy, and returns its root.
+    long copy(SlabCache cache, long root);
+
+    /// Moves all blocks, for defragmentation, and returns the new root.
+    ///
+    /// @param mover takes the address and the size of a block, and returns its new address
+    long move(LongBinaryOperator mover, long root);
+
+    /// Writes the value for RDB files, DUMP and digests. Equal values must give equal output.
+    void save(long root, ModuleOutput out);
+
+    /// Reads untrusted data to its end, without allocating a value.
+    ///
+    /// @return the memory that [#load] will take, in bytes
+    /// @throws ModuleDataException if the data is not a valid value
+    long check(ModuleInput in) throws ModuleDataException;
+
+    /// Makes a value of data that [#check] has accepted, and returns its root.
+    ///
+    /// @throws ModuleDataException if the input fails; nothing stays allocated then
+    long load(ModuleInput in, SlabCache cache) throws ModuleDataException;
+
+    /// Writes the commands that build the value at a key that does not exist. Each should have less than 1 MiB.
+    void rebuild(long root, CommandOutput out);
+}

@@ -1,0 +1,5 @@
+/// The extension point for the data types that Redis has in modules. Here, they are built in.
+@NullMarked
+package io.redpoll.node.module;
+
+import org.jspecify.annotations.NullMarked;

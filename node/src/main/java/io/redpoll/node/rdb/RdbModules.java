@@ -1,0 +1,85 @@
+package io.redpoll.node.rdb;
+
+import io.redpoll.node.module.ModuleOutput;
+import io.redpoll.node.module.ModuleType;
+import io.redpoll.node.store.Type;
+import io.redpoll.platform.bytes.Slice;
+import org.jspecify.annotations.Nullable;
+
+/// The format of the data of modules (Redis's module.c).
+///
+/// ```
+/// id: 9 characters of 6 bits, 10 bits for the version · for each item: its kind, its content · END
+/// ```
+final class RdbModules {
+    static final int END = 0;
+    static final int SIGNED = 1;
+    static final int UNSIGNED = 2;
+    static final int FLOAT = 3;
+    static final int DOUBLE = 4;
+    static final int STRING = 5;
+
+    static final String DAMAGED = "data of a module is damaged";
+
+    private static final String ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    private static final int NAME_LENGTH = 9;
+    private static final int VERSION_BITS = 10;
+
+    private RdbModules() {}
+
+    static long id(ModuleType type) {
+        long id = 0;
+        for (int i = 0; i < NAME_LENGTH; i++) {
+            id = id << 6 | ALPHABET.indexOf(type.name().charAt(i));
+        }
+        return id << VERSION_BITS | type.version();
+    }
+
+    static String name(long id) {
+        var name = new StringBuilder();
+        for (int i = 1; i <= NAME_LENGTH; i++) {
+            name.append(ALPHABET.charAt((int) (id >>> (Long.SIZE - 6 * i)) & 63));
+        }
+        return name.toString();
+    }
+
+    /// The type with this name and version; null if the node has none.
+    static @Nullable ModuleType type(long id) {
+        return Type.modules().stream()
+                .filter(type -> id(type) == id)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /// Writes a value, beginning with the number of its type.
+    static void write(ModuleType type, long root, RdbWriter out) {
+        out.type(RdbType.MODULE);
+        out.length(id(type));
+        type.save(root, new ModuleOutput() {
+            @Override
+            public void unsigned(long value) {
+                out.length(UNSIGNED);
+                out.length(value);
+            }
+
+            @Override
+            public void real(double value) {
+                out.length(DOUBLE);
+                out.littleEndian(Double.doubleToRawLongBits(value), Double.BYTES);
+            }
+
+            @Override
+            public void string(Slice value) {
+                out.length(STRING);
+                out.string(value);
+            }
+        });
+        out.length(END);
+    }
+
+    /// The error for a value whose id has no [#type(long)].
+    static RdbException unsupported(long id) {
+        return new RdbException("it is a value of the module type '%s' in version %d, which is not supported"
+                .formatted(name(id), id & ((1 << VERSION_BITS) - 1)));
+    }
+}

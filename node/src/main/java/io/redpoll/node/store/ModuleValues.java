@@ -1,0 +1,64 @@
+package io.redpoll.node.store;
+
+import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.module.ModuleType;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
+
+/// Keys whose values belong to a [ModuleType]. A value is known by the address of its root; 0 stands for no key.
+///
+/// Used by one thread, with the slot of the key locked.
+public final class ModuleValues {
+    private final RecordAccess access;
+
+    ModuleValues(RecordAccess access) {
+        this.access = access;
+    }
+
+    /// The thread's allocator, for the blocks of values.
+    public SlabCache cache() {
+        return access.cache();
+    }
+
+    /// The value of a key, which must not be changed.
+    ///
+    /// @throws WrongTypeException if the key has another type
+    public long read(Slice key, ModuleType type) {
+        return root(access.read(key, type.code()));
+    }
+
+    /// Like [#read], but a key of another type counts as missing.
+    public long readOfType(Slice key, ModuleType type) {
+        long record = access.read(key);
+        return record != 0 && KeyRecord.type(record) == type.code() ? root(record) : 0;
+    }
+
+    /// The value of a key, which may then be changed in place. Afterwards, [#changed] reports the change.
+    ///
+    /// @throws WrongTypeException if the key has another type
+    public long claim(Slice key, ModuleType type) {
+        return root(access.claim(key, type.code()));
+    }
+
+    /// Creates a key that does not exist, and that then owns the value. Afterwards, [#changed] reports the change.
+    public void create(Slice key, ModuleType type, long root) {
+        var table = access.table();
+        table.find(key);
+        long record = table.create(key, Encoding.kind(type.code(), Encoding.MODULE), Long.BYTES, Strings.NO_EXPIRY);
+        Memory.putLong(KeyRecord.valueAddress(record), root);
+    }
+
+    /// Stores the new root of a value that was claimed or created.
+    public void setRoot(Slice key, long root) {
+        Memory.putLong(KeyRecord.valueAddress(access.table().find(key)), root);
+    }
+
+    /// Counts a change of the command, so that it is journalled, and reports it to the observers.
+    public void changed(Slice key, Event event) {
+        access.changed(key, event);
+    }
+
+    private static long root(long record) {
+        return record == 0 ? 0 : Memory.getLong(KeyRecord.valueAddress(record));
+    }
+}
