@@ -37,7 +37,7 @@ public final class Syntax {
             Map.entry("unix-time-milliseconds", ArgumentType.UNIX_TIME));
 
     private static final Pattern TOKENS = Pattern.compile("\\.\\.\\.|[\\[\\]<>|]|[^\\s\\[\\]<>|]+");
-    private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9_-]*(\\|[a-z][a-z0-9_-]*)?");
+    private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9_.-]*(\\|[a-z][a-z0-9_-]*)?");
 
     private static final Pattern ARGUMENT = Pattern.compile("[a-z][a-z0-9_-]*(:[a-z-]+)?");
     private static final Pattern COUNT = Pattern.compile("\\bcount\\b");
