@@ -39,6 +39,21 @@ def sets():
     assert client.sismember("tags:1", "a") and client.scard("tags:1") == 3
 
 
+def bloom_filter():
+    filters = redis.Redis(host=sys.argv[1], port=int(sys.argv[2])).bf()  # chunks are not text
+    assert filters.create("seen", 0.001, 2, expansion=4)
+    assert filters.add("seen", "a") == 1 and filters.madd("seen", "a", "b") == [0, 1]
+    assert filters.insert("seen", ["c"], noCreate=True) == [1]
+    assert filters.exists("seen", "c") == 1 and filters.mexists("seen", "a", "z") == [1, 0]
+    info = filters.info("seen")
+    assert (info.capacity, info.filterNum, info.insertedNum, info.expansionRate) == (10, 2, 3, 4)
+    position, chunk = filters.execute_command("BF.SCANDUMP", "seen", 0)  # scandump() refuses hiredis
+    while position:
+        filters.loadchunk("copy", position, chunk)
+        position, chunk = filters.execute_command("BF.SCANDUMP", "seen", position)
+    assert filters.mexists("copy", "a", "b", "c", "z") == [1, 1, 1, 0]
+
+
 def leaderboard():
     client.zadd("board", {"ann": 50, "bob": 70, "cid": 60})
     client.zincrby("board", 25, "ann")
@@ -196,6 +211,6 @@ def until(condition):
 
 
 for exercise in (counters, expiry, hashes, sets, leaderboard, cache_aside, chat, queue, reliable_queue, streams,
-                 rate_limit, idempotency, optimistic_transfer):
+                 rate_limit, idempotency, optimistic_transfer, bloom_filter):
     exercise()
 print("done")

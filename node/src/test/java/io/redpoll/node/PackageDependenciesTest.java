@@ -29,6 +29,7 @@ class PackageDependenciesTest {
             List.of("metrics"),
             List.of("config", "memory"),
             List.of("module"),
+            List.of("bloom"),
             List.of("store", "journal", "tls"),
             List.of("rdb"),
             List.of("error"),

@@ -24,7 +24,8 @@ public enum Category {
     DANGEROUS,
     CONNECTION,
     TRANSACTION,
-    SCRIPTING;
+    SCRIPTING,
+    BLOOM;
 
     /// As ACL rules and COMMAND INFO spell it, without the at sign.
     public String word() {

@@ -1,6 +1,7 @@
 package io.redpoll.node.family;
 
 import io.redpoll.node.command.Family;
+import io.redpoll.node.config.BloomConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -49,6 +50,7 @@ public final class DataFamilies {
                 new StreamReadCommands(),
                 new StreamGroupCommands(),
                 new StreamPendingCommands(),
-                new StreamInfoCommands());
+                new StreamInfoCommands(),
+                new BloomFilterCommands(() -> BloomConfig.DEFAULTS));
     }
 }

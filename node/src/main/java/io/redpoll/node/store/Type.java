@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.bloom.BloomFilterType;
 import io.redpoll.node.module.ModuleType;
 import io.redpoll.platform.bytes.Slice;
 import java.util.List;
@@ -16,7 +17,7 @@ public final class Type {
     public static final int HASH = 4;
     public static final int STREAM = 6;
 
-    private static final List<ModuleType> MODULES = List.of();
+    private static final List<ModuleType> MODULES = List.of(BloomFilterType.INSTANCE);
 
     /// A record has four bits for the number.
     private static final ValueType[] BY_CODE = new ValueType[16];

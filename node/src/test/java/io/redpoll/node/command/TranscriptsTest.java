@@ -36,11 +36,10 @@ class TranscriptsTest {
     }
 
     /// The first word and the first two words after each `>` of a dialogue, and at the start of each string. They are
-    /// in
-    /// lower case, and two words are joined like the name of a subcommand.
+    /// in lower case, and two words are joined like the name of a subcommand.
     private static Set<String> sent(String texts) {
         var sent = new HashSet<String>();
-        var words = Pattern.compile("(?:> |\")([a-z_-]+)(?: ([a-z_-]+))?").matcher(texts.toLowerCase(Locale.ROOT));
+        var words = Pattern.compile("(?:> |\")([a-z_.-]+)(?: ([a-z_-]+))?").matcher(texts.toLowerCase(Locale.ROOT));
         while (words.find()) {
             sent.add(words.group(1));
             sent.add(words.group(1) + "|" + words.group(2));

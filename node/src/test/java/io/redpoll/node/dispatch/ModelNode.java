@@ -8,6 +8,7 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandTable;
+import io.redpoll.node.config.BloomConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigFileException;
 import io.redpoll.node.config.JournalConfig;
@@ -19,6 +20,7 @@ import io.redpoll.node.config.RdbVersion;
 import io.redpoll.node.config.SnapshotConfig;
 import io.redpoll.node.family.BitFieldCommands;
 import io.redpoll.node.family.BitmapCommands;
+import io.redpoll.node.family.BloomFilterCommands;
 import io.redpoll.node.family.CompareCommands;
 import io.redpoll.node.family.ConfigCommands;
 import io.redpoll.node.family.ExpiryCommands;
@@ -173,6 +175,7 @@ public final class ModelNode implements AutoCloseable {
                 new StreamGroupCommands(),
                 new StreamPendingCommands(),
                 new StreamInfoCommands(),
+                new BloomFilterCommands(() -> BloomConfig.DEFAULTS),
                 new SelectCommands(keyspace, state),
                 new KeyCommands(keyspace::databases, () -> false),
                 new ObjectCommands(() -> false),

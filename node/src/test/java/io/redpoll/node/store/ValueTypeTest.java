@@ -39,7 +39,9 @@ class ValueTypeTest {
         LARGE_HASH("hash", "hashtable", MANY, "HSET KEY f%d v%<d", "HMGET KEY f1 f300 f600"),
         SMALL_EXPIRING_HASH("hash", "listpackex", FEW, "HSETEX KEY EX 10%d FIELDS 1 f%<d v", "HTTL KEY FIELDS 2 f1 f3"),
         LARGE_EXPIRING_HASH("hash", "hashtable", MANY, "HSETEX KEY EX 10%d FIELDS 1 f%<d v", "HTTL KEY FIELDS 1 f600"),
-        STREAM("stream", "stream", MANY, "XADD KEY %d-1 f v%<d", "XRANGE KEY - +");
+        STREAM("stream", "stream", MANY, "XADD KEY %d-1 f v%<d", "XRANGE KEY - +"),
+        BLOOM_FILTER("MBbloom--", "raw", FEW, "BF.ADD KEY i%d", "BF.MEXISTS KEY i1 i3 none"),
+        GROWN_BLOOM_FILTER("MBbloom--", "raw", MANY, "BF.ADD KEY i%d", "BF.MEXISTS KEY i1 i300 i600 none");
 
         private final String type;
         private final String encoding;

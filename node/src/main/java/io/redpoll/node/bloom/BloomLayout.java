@@ -1,0 +1,168 @@
+package io.redpoll.node.bloom;
+
+import io.redpoll.node.config.BloomConfig;
+import io.redpoll.node.module.ModuleDataException;
+import io.redpoll.platform.bytes.Slice;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Everything about a [BloomFilter] but its bits. Immutable.
+///
+/// @param isScaling whether a full filter gets another sub-filter
+/// @param expansion the capacity of a sub-filter divided by that of the previous one
+/// @param subFilters oldest first
+public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> subFilters) {
+    /// The limit for all bits of a filter, in bytes.
+    static final long BYTES_MAX = Slice.VALUE_BYTES_MAX;
+
+    /// More than fit into [#BYTES_MAX], and few enough that sums and expansions cannot overflow.
+    static final long ITEMS_MAX = 1L << 40;
+
+    /// A filter cannot grow so far, because its error rate is halved each time.
+    static final int SUB_FILTERS_MAX = 1075;
+
+    /// What Redis saves for a filter that does not scale.
+    private static final int UNUSED_EXPANSION = 2;
+
+    private static final double TIGHTENING_RATIO = 0.5;
+
+    // Redis's options. It has set the first two for all filters since RedisBloom 2.2.
+    private static final int UNROUNDED_SIZES = 1;
+    private static final int HASHES_OF_64_BITS = 4;
+    private static final int NO_SCALING = 8;
+
+    // The header of BF.SCANDUMP, in little-endian order:
+    //
+    //   items (8) · sub-filters (4) · options (4) · expansion (4), then for each sub-filter:
+    //   bytes (8) · bits (8) · items (8) · error rate (8) · bits per item (8) · hashes (4) · capacity (8) · 0 (1)
+    private static final int HEADER_BYTES = 20;
+    private static final int SUB_FILTER_BYTES = 53;
+
+    /// The layout of an empty filter; null if it would be too large.
+    ///
+    /// @param errorRate above 0 and below 1
+    /// @param expansion up to [BloomConfig#EXPANSION_MAX]; 0 for a filter that does not scale
+    public static @Nullable BloomLayout of(long capacity, double errorRate, long expansion) {
+        boolean isScaling = expansion > 0;
+        var first = SubFilter.of(capacity, isScaling ? errorRate * TIGHTENING_RATIO : errorRate);
+        var layout = new BloomLayout(isScaling, isScaling ? expansion : UNUSED_EXPANSION, List.of(first));
+        return layout.isValid() ? layout : null;
+    }
+
+    /// Checks a layout that comes from outside.
+    static BloomLayout checked(long items, long options, long expansion, List<SubFilter> subFilters)
+            throws ModuleDataException {
+        if ((options & ~NO_SCALING) != (UNROUNDED_SIZES | HASHES_OF_64_BITS)) {
+            throw new ModuleDataException("the filter has unsupported options");
+        }
+        var layout = new BloomLayout((options & NO_SCALING) == 0, expansion, subFilters);
+        if (!layout.isValid() || layout.items() != items) {
+            throw new ModuleDataException("the filter is damaged, or larger than " + BYTES_MAX + " bytes");
+        }
+        return layout;
+    }
+
+    private boolean isValid() {
+        return !subFilters.isEmpty()
+                && subFilters.size() <= SUB_FILTERS_MAX
+                && subFilters.stream().allMatch(SubFilter::isValid)
+                && bytes() <= BYTES_MAX
+                && expansion >= (isScaling ? 1 : 0)
+                && expansion <= BloomConfig.EXPANSION_MAX;
+    }
+
+    /// The layout with one more sub-filter; null if the filter cannot grow.
+    @Nullable
+    BloomLayout grown() {
+        var last = subFilters.getLast();
+        var more = new ArrayList<>(subFilters);
+        more.add(SubFilter.of(last.capacity() * expansion, last.errorRate() * TIGHTENING_RATIO));
+        var layout = new BloomLayout(isScaling, expansion, more);
+        return isScaling && layout.isValid() ? layout : null;
+    }
+
+    /// The layout after the growth that this many new items cause, as far as the filter can grow.
+    public BloomLayout grownFor(long newItems) {
+        var layout = this;
+        long room = Math.max(
+                0, subFilters.getLast().capacity() - subFilters.getLast().items());
+        while (room < newItems) {
+            var next = layout.grown();
+            if (next == null) {
+                break;
+            }
+            layout = next;
+            room += next.subFilters.getLast().capacity();
+        }
+        return layout;
+    }
+
+    public long items() {
+        return subFilters.stream().mapToLong(SubFilter::items).sum();
+    }
+
+    public long capacity() {
+        return subFilters.stream().mapToLong(SubFilter::capacity).sum();
+    }
+
+    /// The size of all arrays of bits.
+    public long bytes() {
+        return subFilters.stream().mapToLong(SubFilter::bytes).sum();
+    }
+
+    /// The most bits that a search for one item reads.
+    public long probesMax() {
+        return subFilters.stream().mapToLong(SubFilter::hashes).sum();
+    }
+
+    int options() {
+        return UNROUNDED_SIZES | HASHES_OF_64_BITS | (isScaling ? 0 : NO_SCALING);
+    }
+
+    /// The first chunk of BF.SCANDUMP.
+    public byte[] header() {
+        var out = ByteBuffer.allocate(HEADER_BYTES + SUB_FILTER_BYTES * subFilters.size())
+                .order(ByteOrder.LITTLE_ENDIAN);
+        out.putLong(items()).putInt(subFilters.size()).putInt(options()).putInt((int) expansion);
+        for (var filter : subFilters) {
+            out.putLong(filter.bytes()).putLong(filter.bits()).putLong(filter.items());
+            out.putDouble(filter.errorRate()).putDouble(filter.bitsPerItem());
+            out.putInt((int) filter.hashes()).putLong(filter.capacity()).put((byte) 0);
+        }
+        return out.array();
+    }
+
+    /// Reads an untrusted [#header()].
+    public static BloomLayout parse(Slice header) throws ModuleDataException {
+        var damaged = new ModuleDataException("the header is damaged");
+        if (header.length() < HEADER_BYTES || header.length() > HEADER_BYTES + SUB_FILTER_BYTES * SUB_FILTERS_MAX) {
+            throw damaged;
+        }
+        var in = ByteBuffer.wrap(header.toBytes(header.length())).order(ByteOrder.LITTLE_ENDIAN);
+        long items = in.getLong();
+        long count = in.getInt();
+        int options = in.getInt();
+        int expansion = in.getInt();
+        if (in.remaining() != count * SUB_FILTER_BYTES) {
+            throw damaged;
+        }
+        var subFilters = new ArrayList<SubFilter>();
+        while (in.hasRemaining()) {
+            long bytes = in.getLong();
+            long bits = in.getLong();
+            long itsItems = in.getLong();
+            double errorRate = in.getDouble();
+            double bitsPerItem = in.getDouble();
+            int hashes = in.getInt();
+            var filter = new SubFilter(in.getLong(), errorRate, bitsPerItem, hashes, bits, itsItems);
+            if (in.get() != 0 || bytes != filter.bytes()) {
+                throw damaged;
+            }
+            subFilters.add(filter);
+        }
+        return checked(items, options, expansion, subFilters);
+    }
+}

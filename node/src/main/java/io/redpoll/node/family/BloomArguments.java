@@ -1,0 +1,104 @@
+package io.redpoll.node.family;
+
+import io.redpoll.node.command.Call;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.config.BloomConfig;
+import io.redpoll.platform.bytes.Doubles;
+import io.redpoll.platform.bytes.Slice;
+
+/// Reads the parameters of a new Bloom filter. The two commands have different errors, as in Redis.
+final class BloomArguments {
+    private static final int RESERVE_WORDS_MAX = 7;
+
+    /// The options of BF.INSERT.
+    ///
+    /// @param firstItem the index of the argument after ITEMS
+    record Insert(BloomConfig parameters, boolean mayCreate, int firstItem) {}
+
+    private BloomArguments() {}
+
+    /// Like Redis, this skips unknown words.
+    static BloomConfig ofReserve(Call call, BloomConfig defaults) {
+        if (call.count() > RESERVE_WORDS_MAX) {
+            throw CommandException.wrongNumberOfArguments("bf.reserve");
+        }
+        double errorRate =
+                errorRate(call.at(2), "ERR bad error rate", "ERR error rate must be in the range (0.000000, 1.000000)");
+        long capacity = capacity(call.at(3), "ERR bad capacity", "ERR capacity must be in the range [1, 1073741824]");
+        boolean isScaling = true;
+        long expansion = -1;
+        var options = call.optionsFrom(4);
+        while (options.next()) {
+            if (options.is("NONSCALING")) {
+                isScaling = false;
+            } else if (options.is("EXPANSION")) {
+                if (!options.has(1)) {
+                    throw CommandException.error("no expansion");
+                }
+                expansion = expansion(
+                        options.value(), "ERR bad expansion", "ERR expansion must be in the range [0, 32768]");
+            }
+        }
+        if (!isScaling && expansion > 0) {
+            throw new CommandException("Nonscaling filters cannot expand");
+        }
+        return new BloomConfig(errorRate, capacity, !isScaling ? 0 : expansion < 0 ? defaults.expansion() : expansion);
+    }
+
+    static Insert ofInsert(Call call, BloomConfig defaults) {
+        double errorRate = defaults.errorRate();
+        long capacity = defaults.capacity();
+        long expansion = defaults.expansion();
+        boolean isScaling = true;
+        boolean mayCreate = true;
+        var options = call.optionsFrom(2);
+        while (options.next() && options.has(1)) {
+            if (options.is("ITEMS")) {
+                var parameters = new BloomConfig(errorRate, capacity, isScaling ? expansion : 0);
+                return new Insert(parameters, mayCreate, options.index() + 1);
+            } else if (options.is("ERROR")) {
+                errorRate = errorRate(options.value(), "Bad error rate", "Bad error rate");
+            } else if (options.is("CAPACITY")) {
+                capacity = capacity(options.value(), "Bad capacity", "Bad capacity");
+            } else if (options.is("EXPANSION")) {
+                expansion = expansion(options.value(), "Bad expansion", "Bad expansion");
+            } else if (options.is("NOCREATE")) {
+                mayCreate = false;
+            } else if (options.is("NONSCALING")) {
+                isScaling = false;
+            } else {
+                throw new CommandException("Unknown argument received");
+            }
+        }
+        throw CommandException.wrongNumberOfArguments("bf.insert");
+    }
+
+    private static double errorRate(Slice text, String ifNoNumber, String ifOutOfRange) {
+        double rate = Doubles.parse(text.address(), text.length());
+        if (Double.isNaN(rate)) {
+            throw new CommandException(ifNoNumber);
+        }
+        if (rate <= 0 || rate >= 1) {
+            throw new CommandException(ifOutOfRange);
+        }
+        return rate;
+    }
+
+    private static long capacity(Slice text, String ifNoNumber, String ifOutOfRange) {
+        return number(text, 1, BloomConfig.CAPACITY_MAX, ifNoNumber, ifOutOfRange);
+    }
+
+    private static long expansion(Slice text, String ifNoNumber, String ifOutOfRange) {
+        return number(text, 0, BloomConfig.EXPANSION_MAX, ifNoNumber, ifOutOfRange);
+    }
+
+    private static long number(Slice text, long min, long max, String ifNoNumber, String ifOutOfRange) {
+        if (!text.isLong()) {
+            throw new CommandException(ifNoNumber);
+        }
+        if (text.toLong() < min || text.toLong() > max) {
+            throw new CommandException(ifOutOfRange);
+        }
+        return text.toLong();
+    }
+}

@@ -1,0 +1,458 @@
+package io.redpoll.node.family;
+
+import static io.redpoll.node.command.Command.reads;
+import static io.redpoll.node.command.Command.writes;
+import static io.redpoll.node.command.Flag.FAST;
+import static io.redpoll.node.command.Flag.GROWS;
+
+import io.redpoll.node.bloom.BloomFilter;
+import io.redpoll.node.bloom.BloomFilter.Outcome;
+import io.redpoll.node.bloom.BloomFilterType;
+import io.redpoll.node.bloom.BloomLayout;
+import io.redpoll.node.command.Call;
+import io.redpoll.node.command.Category;
+import io.redpoll.node.command.Command;
+import io.redpoll.node.command.Family;
+import io.redpoll.node.command.Group;
+import io.redpoll.node.command.KeyAccess;
+import io.redpoll.node.config.BloomConfig;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.module.ModuleDataException;
+import io.redpoll.node.store.Event;
+import io.redpoll.platform.bytes.Doubles;
+import io.redpoll.platform.bytes.Memory;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// Bloom filters: test whether an item was added, in little memory and with some false positives.
+@SuppressWarnings("StaticAssignmentOfThrowable") // without a stack trace, one instance is enough
+public final class BloomFilterCommands implements Family {
+    private static final BloomFilterType TYPE = BloomFilterType.INSTANCE;
+
+    private static final CommandException NOT_FOUND = CommandException.error("not found");
+    private static final CommandException BAD_DATA = CommandException.error("received bad data");
+
+    private static final int PROBES_IN_A_STEP = 4;
+
+    // What Redis adds to the size in BF.INFO, for a filter and for each sub-filter.
+    private static final int FILTER_BYTES = 32;
+    private static final int SUB_FILTER_BYTES = 64;
+
+    private final Supplier<BloomConfig> defaults;
+
+    /// @param defaults supplies the parameters that a command does not give for a new filter
+    public BloomFilterCommands(Supplier<BloomConfig> defaults) {
+        this.defaults = defaults;
+    }
+
+    @Override
+    public Group group() {
+        return Group.MODULE;
+    }
+
+    final Command bfReserve = writes(
+                    "bf.reserve key error_rate:double capacity:integer [EXPANSION expansion:integer] [NONSCALING]",
+                    GROWS)
+            .does("Creates an empty Bloom filter.")
+            .since("8.0.0", "O(N) where N is the capacity")
+            .access(KeyAccess.INSERTS)
+            .also(Category.BLOOM)
+            .by(this::bfReserve);
+
+    /// Replies with OK.
+    void bfReserve(Call call) {
+        var parameters = BloomArguments.ofReserve(call, defaults.get());
+        if (claim(call) != null) {
+            throw CommandException.error("item exists");
+        }
+        create(call, layout(parameters), 0);
+        journalCreation(call, parameters);
+        call.data().moduleValues().changed(call.at(1), Event.UNPUBLISHED);
+        call.reply().ok();
+    }
+
+    final Command bfAdd = writes("bf.add key item", GROWS)
+            .does("Adds an item to a Bloom filter, and creates the filter if necessary.")
+            .since("8.0.0", "O(K) where K is the number of hashes")
+            .access(KeyAccess.INSERTS)
+            .also(Category.BLOOM)
+            .by(this::bfAdd);
+
+    /// Replies with true if the item is new, or with an error if the filter is full.
+    void bfAdd(Call call) {
+        var result = add(call, 2, defaults);
+        if (result.refusal != null) {
+            throw result.refusal;
+        }
+        call.reply().bool(result.isNew.get(0));
+    }
+
+    final Command bfMadd = writes("bf.madd key item [item ...]", GROWS)
+            .does("Adds items to a Bloom filter, and creates the filter if necessary.")
+            .since("8.0.0", "O(K) for each item, where K is the number of hashes")
+            .access(KeyAccess.INSERTS)
+            .also(Category.BLOOM)
+            .by(this::bfMadd);
+
+    /// Replies with an array that has the reply of BF.ADD for each item, up to the first error.
+    void bfMadd(Call call) {
+        reply(call, add(call, 2, defaults));
+    }
+
+    final Command bfInsert = writes(
+                    "bf.insert key [CAPACITY capacity:integer] [ERROR error:double] [EXPANSION expansion:integer]"
+                            + " [NOCREATE] [NONSCALING] ITEMS item [item ...]",
+                    GROWS)
+            .does("Adds items to a Bloom filter, and creates the filter with these parameters if necessary.")
+            .since("8.0.0", "O(K) for each item, where K is the number of hashes")
+            .access(KeyAccess.INSERTS)
+            .also(Category.BLOOM)
+            .by(this::bfInsert);
+
+    /// Replies like BF.MADD.
+    void bfInsert(Call call) {
+        var insert = BloomArguments.ofInsert(call, defaults.get());
+        reply(call, add(call, insert.firstItem(), () -> {
+            if (!insert.mayCreate()) {
+                throw NOT_FOUND;
+            }
+            return insert.parameters();
+        }));
+    }
+
+    /// @param accepted how many items were added or found, before the end or the `refusal`
+    private record Additions(
+            int accepted, BitSet isNew, @Nullable CommandException refusal) {}
+
+    /// Adds the arguments from `first` on.
+    ///
+    /// @param parameters called if the key does not exist
+    private static Additions add(Call call, int first, Supplier<BloomConfig> parameters) {
+        int items = call.count() - first;
+        call.expectBytes(call.bytesFrom(first));
+        var filter = claim(call);
+        boolean isCreated = filter == null;
+        if (filter == null) {
+            var chosen = parameters.get();
+            filter = create(call, layout(chosen), items);
+            journalCreation(call, chosen);
+            journalItems(call, first);
+        } else {
+            call.expect(items * filter.probesMax() / PROBES_IN_A_STEP);
+            requireRoomToGrow(call, filter, first);
+        }
+        var values = call.data().moduleValues();
+        var isNew = new BitSet();
+        int accepted = 0;
+        CommandException refusal = null;
+        while (accepted < items && refusal == null) {
+            var outcome = filter.add(call.at(first + accepted), values.cache());
+            switch (outcome) {
+                case ADDED, PRESENT -> isNew.set(accepted++, outcome == Outcome.ADDED);
+                case FULL -> refusal = CommandException.error("non scaling filter is full");
+                case TOO_LARGE -> refusal = CommandException.error("problem inserting into filter");
+            }
+        }
+        if (isCreated || !isNew.isEmpty()) {
+            values.setRoot(call.at(1), filter.root());
+            values.changed(call.at(1), Event.UNPUBLISHED);
+        }
+        return new Additions(accepted, isNew, refusal);
+    }
+
+    private static void requireRoomToGrow(Call call, BloomFilter filter, int first) {
+        if (filter.hasRoomFor(call.count() - first)) {
+            return;
+        }
+        long newItems = IntStream.range(first, call.count())
+                .filter(i -> !filter.mayContain(call.at(i)))
+                .count();
+        var layout = filter.layout();
+        requireMemory(call, layout.grownFor(newItems).bytes(), layout.bytes());
+    }
+
+    /// Called before anything is allocated or changed.
+    private static void requireMemory(Call call, long totalBytes, long existingBytes) {
+        if (totalBytes == existingBytes) {
+            return;
+        }
+        if (!call.mustRun() && !call.data().isWithinLimit(totalBytes)) {
+            throw CommandException.OUT_OF_MEMORY;
+        }
+        call.expectBytes(totalBytes - existingBytes);
+        call.requireMemory(totalBytes - existingBytes);
+    }
+
+    private static BloomLayout layout(BloomConfig parameters) {
+        var layout = BloomLayout.of(parameters.capacity(), parameters.errorRate(), parameters.expansion());
+        if (layout == null) {
+            throw CommandException.error("could not create filter");
+        }
+        return layout;
+    }
+
+    /// @param items how many the command will add
+    private static BloomFilter create(Call call, BloomLayout layout, int items) {
+        var grown = layout.grownFor(items);
+        call.expect(items * grown.probesMax() / PROBES_IN_A_STEP);
+        requireMemory(call, grown.bytes(), 0);
+        var values = call.data().moduleValues();
+        var filter = BloomFilter.create(values.cache(), layout);
+        values.create(call.at(1), TYPE, filter.root());
+        return filter;
+    }
+
+    /// Journals a BF.RESERVE with all parameters, because the node that replays it may have other defaults.
+    private static void journalCreation(Call call, BloomConfig parameters) {
+        boolean isScaling = parameters.expansion() > 0;
+        var record = call.journalAs(isScaling ? 6 : 5);
+        record.bulk("BF.RESERVE");
+        record.bulk(call.at(1));
+        record.real(parameters.errorRate());
+        record.bulk(parameters.capacity());
+        if (isScaling) {
+            record.bulk("EXPANSION");
+            record.bulk(parameters.expansion());
+        } else {
+            record.bulk("NONSCALING");
+        }
+    }
+
+    private static void journalItems(Call call, int first) {
+        var record = call.journalAs(2 + call.count() - first);
+        record.bulk("BF.MADD");
+        record.bulk(call.at(1));
+        for (int i = first; i < call.count(); i++) {
+            record.bulk(call.at(i));
+        }
+    }
+
+    private static void reply(Call call, Additions result) {
+        var reply = call.reply();
+        reply.array(result.accepted + (result.refusal == null ? 0 : 1));
+        for (int i = 0; i < result.accepted; i++) {
+            reply.bool(result.isNew.get(i));
+        }
+        if (result.refusal != null) {
+            reply.error(result.refusal.wire());
+        }
+    }
+
+    final Command bfExists = reads("bf.exists key item")
+            .does("Tests whether an item was added to a Bloom filter.")
+            .since("8.0.0", "O(K) where K is the number of hashes")
+            .also(Category.BLOOM)
+            .by(this::bfExists);
+
+    /// Replies with false if the item was certainly not added. As in Redis, a key of another type is an empty filter.
+    void bfExists(Call call) {
+        var filter = readForSearch(call);
+        call.reply().bool(filter != null && filter.mayContain(call.at(2)));
+    }
+
+    final Command bfMexists = reads("bf.mexists key item [item ...]")
+            .does("Tests whether items were added to a Bloom filter.")
+            .since("8.0.0", "O(K) for each item, where K is the number of hashes")
+            .also(Category.BLOOM)
+            .by(this::bfMexists);
+
+    /// Replies with an array that has the reply of BF.EXISTS for each item.
+    void bfMexists(Call call) {
+        var filter = readForSearch(call);
+        call.reply().array(call.count() - 2);
+        for (int i = 2; i < call.count(); i++) {
+            call.reply().bool(filter != null && filter.mayContain(call.at(i)));
+        }
+    }
+
+    private static @Nullable BloomFilter readForSearch(Call call) {
+        long root = call.data().moduleValues().readOfType(call.at(1), TYPE);
+        if (root == 0) {
+            return null;
+        }
+        var filter = new BloomFilter(root);
+        call.expect((call.count() - 2) * filter.probesMax() / PROBES_IN_A_STEP);
+        call.expectBytes(call.bytesFrom(2));
+        return filter;
+    }
+
+    final Command bfCard = reads("bf.card key", FAST)
+            .does("Returns the number of items in a Bloom filter.")
+            .since("8.0.0", "O(1)")
+            .also(Category.BLOOM)
+            .by(this::bfCard);
+
+    /// Replies with the number of items that were new; 0 if there is no key.
+    void bfCard(Call call) {
+        var filter = read(call);
+        call.reply().integer(filter == null ? 0 : filter.layout().items());
+    }
+
+    final Command bfInfo = reads("bf.info key [CAPACITY|SIZE|FILTERS|ITEMS|EXPANSION]", FAST)
+            .does("Returns the parameters and the size of a Bloom filter.")
+            .since("8.0.0", "O(1)")
+            .also(Category.BLOOM)
+            .by(this::bfInfo);
+
+    /// @param value null for the expansion of a filter that does not scale
+    private record Property(
+            String option, String label, @Nullable Long value) {}
+
+    /// Replies with a map of all properties, or of the chosen one. In RESP2, that comes without its label.
+    void bfInfo(Call call) {
+        if (call.count() > 3) {
+            throw CommandException.wrongNumberOfArguments("bf.info");
+        }
+        boolean isAll = call.count() == 2;
+        var chosen = properties(required(read(call)).layout()).stream()
+                .filter(property -> isAll || call.at(2).is(property.option))
+                .toList();
+        if (chosen.isEmpty()) {
+            throw new CommandException("Invalid information value");
+        }
+        var reply = call.reply();
+        boolean hasLabels = isAll || reply.protocol() >= 3;
+        if (hasLabels) {
+            reply.map(chosen.size());
+        } else {
+            reply.array(1);
+        }
+        for (var property : chosen) {
+            if (hasLabels) {
+                reply.simple(property.label);
+            }
+            if (property.value == null) {
+                reply.nil();
+            } else {
+                reply.integer(property.value);
+            }
+        }
+    }
+
+    private static List<Property> properties(BloomLayout layout) {
+        long count = layout.subFilters().size();
+        return List.of(
+                new Property("CAPACITY", "Capacity", layout.capacity()),
+                new Property("SIZE", "Size", FILTER_BYTES + SUB_FILTER_BYTES * count + layout.bytes()),
+                new Property("FILTERS", "Number of filters", count),
+                new Property("ITEMS", "Number of items inserted", layout.items()),
+                new Property("EXPANSION", "Expansion rate", layout.isScaling() ? layout.expansion() : null));
+    }
+
+    final Command bfDebug = reads("bf.debug key")
+            .does("Describes the sub-filters of a Bloom filter.")
+            .since("8.0.0", "O(N) where N is the number of sub-filters")
+            .also(Category.BLOOM)
+            .by(this::bfDebug);
+
+    /// Replies with a line for the number of items, and a line for each sub-filter.
+    void bfDebug(Call call) {
+        var layout = required(read(call)).layout();
+        call.reply().array(1 + layout.subFilters().size());
+        call.reply().bulk("size:" + layout.items());
+        for (var filter : layout.subFilters()) {
+            var line = String.format(
+                    Locale.ROOT,
+                    "bytes:%d bits:%d hashes:%d hashwidth:64 capacity:%d size:%d ratio:%s",
+                    filter.bytes(),
+                    filter.bits(),
+                    filter.hashes(),
+                    filter.capacity(),
+                    filter.items(),
+                    Doubles.withDigits(filter.errorRate(), 6));
+            call.reply().bulk(line);
+        }
+    }
+
+    final Command bfScandump = reads("bf.scandump key iterator:integer")
+            .does("Returns a Bloom filter in chunks, for BF.LOADCHUNK.")
+            .since("8.0.0", "O(1) for each chunk")
+            .also(Category.BLOOM)
+            .by(this::bfScandump);
+
+    /// Replies with the next iterator and a chunk. Iterator 0 gives the header and 1; each later iterator is 1 plus
+    /// the number of bytes so far. At the end, the iterator is 0 and the chunk is empty.
+    void bfScandump(Call call) {
+        var filter = required(read(call));
+        if (!call.at(2).isLong()) {
+            throw new CommandException("Second argument must be numeric");
+        }
+        long iterator = call.at(2).toLong();
+        var reply = call.reply();
+        reply.array(2);
+        if (iterator == 0) {
+            reply.integer(1);
+            reply.bulk(filter.layout().header());
+        } else {
+            var chunk = filter.chunk(iterator - 1);
+            reply.integer(chunk.isEmpty() ? 0 : iterator + chunk.length());
+            reply.bulk(chunk);
+        }
+    }
+
+    final Command bfLoadchunk = writes("bf.loadchunk key iterator:integer data", GROWS)
+            .does("Restores a Bloom filter from the chunks of BF.SCANDUMP.")
+            .since("8.0.0", "O(N) where N is the size of the chunk, or of the filter for the first chunk")
+            .access(KeyAccess.INSERTS)
+            .also(Category.BLOOM)
+            .by(this::bfLoadchunk);
+
+    /// Replies with OK.
+    void bfLoadchunk(Call call) {
+        if (!call.at(2).isLong()) {
+            throw CommandException.error("Second argument must be numeric");
+        }
+        long iterator = call.at(2).toLong();
+        var filter = claim(call);
+        if (filter == null && iterator == 1) {
+            try {
+                create(call, BloomLayout.parse(call.at(3)), 0);
+            } catch (ModuleDataException e) {
+                throw BAD_DATA;
+            }
+        } else {
+            loadBits(call, required(filter), iterator);
+        }
+        call.data().moduleValues().changed(call.at(1), Event.UNPUBLISHED);
+        call.reply().ok();
+    }
+
+    private static void loadBits(Call call, BloomFilter filter, long iterator) {
+        var chunk = call.at(3);
+        if (iterator <= 0 || iterator < chunk.length()) {
+            throw BAD_DATA;
+        }
+        var bits = filter.bitsFrom(iterator - 1 - chunk.length());
+        if (bits.isEmpty()) {
+            throw CommandException.error("invalid offset - no link found");
+        }
+        if (chunk.length() > bits.length()) {
+            throw CommandException.error("invalid chunk - Too big for current filter");
+        }
+        call.expectBytes(chunk.length());
+        Memory.copy(chunk.address(), bits.address(), chunk.length());
+    }
+
+    private static @Nullable BloomFilter read(Call call) {
+        return view(call.data().moduleValues().read(call.at(1), TYPE));
+    }
+
+    private static @Nullable BloomFilter claim(Call call) {
+        return view(call.data().moduleValues().claim(call.at(1), TYPE));
+    }
+
+    private static @Nullable BloomFilter view(long root) {
+        return root == 0 ? null : new BloomFilter(root);
+    }
+
+    private static BloomFilter required(@Nullable BloomFilter filter) {
+        if (filter == null) {
+            throw NOT_FOUND;
+        }
+        return filter;
+    }
+}
