@@ -61,6 +61,7 @@ import io.redpoll.node.replay.Replay;
 import io.redpoll.node.server.SelectCommands;
 import io.redpoll.node.session.DiscardingConnection;
 import io.redpoll.node.session.Session;
+import io.redpoll.node.store.Defragmenter;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.SnapshotSink;
@@ -104,7 +105,9 @@ public final class ModelNode implements AutoCloseable {
     /// The monotonic clock, for durations.
     public long elapsedNs;
 
-    private final long usedBefore = SLAB.usedExactly();
+    private final Slab slab;
+    private final long usedBefore;
+    private final KeyspaceConfig keyspaceConfig;
     private final Keyspace keyspace;
     private final Journal journal = new Journal(JournalConfig.defaults(NOWHERE));
     private final TestDispatch dispatch;
@@ -120,15 +123,22 @@ public final class ModelNode implements AutoCloseable {
 
     /// @param directives configuration directives, as on a command line
     public ModelNode(String... directives) {
-        this(true, directives);
+        this(SLAB, true, directives);
     }
 
-    private ModelNode(boolean isRecording, String... directives) {
+    /// A node that does not share its allocator with those of other tests.
+    public ModelNode(Slab slab) {
+        this(slab, true);
+    }
+
+    private ModelNode(Slab slab, boolean isRecording, String... directives) {
+        this.slab = slab;
+        usedBefore = slab.usedExactly();
         var config = config(directives);
-        KeyspaceConfig keyspaceConfig = KeyspaceDirectives.follow(config);
-        keyspace = new Keyspace(keyspaceConfig, SLAB, () -> nowMs);
+        keyspaceConfig = KeyspaceDirectives.follow(config);
+        keyspace = new Keyspace(keyspaceConfig, slab, () -> nowMs);
         var state = new ServingState(false, "0".repeat(40));
-        dispatch = new TestDispatch(state, keyspace, journal, SLAB, () -> nowMs);
+        dispatch = new TestDispatch(state, keyspace, journal, slab, () -> nowMs);
         expirer = dispatch.newExpirer(() -> elapsedNs);
         var cuts = new SnapshotStarter(keyspace, journal.file());
         var recovery = new Recovery(
@@ -327,7 +337,7 @@ public final class ModelNode implements AutoCloseable {
 
     /// A node without data, which is not filled by commands.
     private static ModelNode empty() {
-        return new ModelNode(false);
+        return new ModelNode(SLAB, false);
     }
 
     private void replay() {
@@ -379,16 +389,32 @@ public final class ModelNode implements AutoCloseable {
     }
 
     private void load() {
+        try (var other = fromSnapshot(() -> {})) {
+            expectSame(other, "the snapshot");
+        }
+    }
+
+    /// Loads a snapshot of this node into a new one, which the caller must close.
+    ///
+    /// @param writes runs after the snapshot has begun, before it has copied a key
+    public ModelNode fromSnapshot(Runnable writes) {
         var snapshot = new RespSnapshotEncoder(NOWHERE, MemoryCeiling.PROCESS);
-        keyspace.cut(snapshot, () -> {}).run();
-        try (var other = empty();
-                var applier = other.dispatch.appliers().forJournal(other.keyspace)) {
+        var walk = keyspace.cut(snapshot, () -> {});
+        writes.run();
+        walk.run();
+        var other = empty();
+        try (var applier = other.dispatch.appliers().forJournal(other.keyspace)) {
             for (var piece = snapshot.take(); piece != null; piece = snapshot.take()) {
                 applier.applyEach(piece.memoryAddress(), piece.readableBytes());
                 piece.release();
             }
-            expectSame(other, "the snapshot");
         }
+        return other;
+    }
+
+    /// A defragmenter for this node's data. The caller runs its rounds.
+    public Defragmenter defragmenter() {
+        return new Defragmenter(keyspace, slab, keyspaceConfig, () -> {}, _ -> {});
     }
 
     private void restore() {

@@ -27,16 +27,16 @@ import java.util.function.Predicate;
 
 /// A cluster of two masters, of which the source has all slots at first. Instead of sentinels, this object changes the
 /// map.
-final class TwoMasterCluster implements AutoCloseable {
+public final class TwoMasterCluster implements AutoCloseable {
     private static final int SOURCE = 0;
     private static final int TARGET = 1;
 
     final Node source;
     final Node target;
-    final RespClient atSource;
-    final RespClient atTarget;
+    public final RespClient atSource;
+    public final RespClient atTarget;
     final String sourceId;
-    final String targetId;
+    public final String targetId;
     private final FakeControl control;
     private volatile ClusterMap map = ClusterMap.getDefaultInstance();
 
@@ -53,7 +53,7 @@ final class TwoMasterCluster implements AutoCloseable {
         Node start(String... directives) throws IOException;
     }
 
-    TwoMasterCluster() throws IOException {
+    public TwoMasterCluster() throws IOException {
         this(TestServers::start);
     }
 
