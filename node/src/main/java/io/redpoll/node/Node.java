@@ -15,6 +15,7 @@ import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotState;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
+import io.redpoll.node.config.BloomConfig;
 import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigException;
@@ -408,7 +409,11 @@ public final class Node implements AutoCloseable {
         var userChanges = accounts.changes(
                 sessions, channels, cluster == null ? UserChanges.Cluster.NONE : cluster.users(rights));
         var families = new ArrayList<>(DataFamilies.make(
-                keyspace::databases, keyspaceConfig, limits::argumentBytesMax, state::isClusterEnabled));
+                keyspace::databases,
+                keyspaceConfig,
+                () -> BloomConfig.of(config),
+                limits::argumentBytesMax,
+                state::isClusterEnabled));
         families.addAll(List.of(
                 new ClusterScanCommands(
                         state::isClusterEnabled,

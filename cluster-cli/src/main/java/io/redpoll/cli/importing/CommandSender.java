@@ -10,6 +10,7 @@ import io.redpoll.node.command.CommandFinder;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.node.config.BloomConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.RdbVersion;
 import io.redpoll.node.family.DataFamilies;
@@ -91,7 +92,11 @@ final class CommandSender {
     /// The table of data commands, which is needed to find the keys among a command's arguments.
     private static CommandTable table() {
         var families = DataFamilies.make(
-                () -> KeyspaceConfig.DATABASES, new KeyspaceConfig(), () -> Slice.VALUE_BYTES_MAX, () -> false);
+                () -> KeyspaceConfig.DATABASES,
+                new KeyspaceConfig(),
+                () -> BloomConfig.DEFAULTS,
+                () -> Slice.VALUE_BYTES_MAX,
+                () -> false);
         return CommandTable.of(Stream.concat(families.stream(), Stream.of(new DumpCommands(() -> RdbVersion.AUTO)))
                 .toArray(Family[]::new));
     }

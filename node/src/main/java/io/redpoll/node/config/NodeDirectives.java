@@ -57,6 +57,7 @@ public final class NodeDirectives {
             TlsConfig.ALL,
             KeyspaceDirectives.ALL,
             EncodingConfig.ALL,
+            BloomConfig.ALL,
             PubSubConfig.ALL,
             MonitoringConfig.ALL,
             ScriptConfig.ALL,

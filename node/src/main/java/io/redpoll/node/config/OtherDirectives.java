@@ -31,7 +31,6 @@ final class OtherDirectives {
                 "list-max-ziplist-entries",
                 "list-max-ziplist-value",
                 "lua-replicate-commands",
-                "bf-*",
                 "cf-*",
                 "search-*",
                 "ts-*");

@@ -1,8 +1,8 @@
 package io.redpoll.node.family;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.node.error.CommandException;
 import io.redpoll.node.config.BloomConfig;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.Doubles;
 import io.redpoll.platform.bytes.Slice;
 

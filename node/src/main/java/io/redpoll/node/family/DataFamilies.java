@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /// All families whose commands need only the keyspace.
 public final class DataFamilies {
@@ -19,6 +20,7 @@ public final class DataFamilies {
     public static List<Family> make(
             IntSupplier databases,
             KeyspaceConfig config,
+            Supplier<BloomConfig> bloomDefaults,
             LongSupplier argumentBytesMax,
             BooleanSupplier isClusterEnabled) {
         return List.of(
@@ -51,6 +53,6 @@ public final class DataFamilies {
                 new StreamGroupCommands(),
                 new StreamPendingCommands(),
                 new StreamInfoCommands(),
-                new BloomFilterCommands(() -> BloomConfig.DEFAULTS));
+                new BloomFilterCommands(bloomDefaults));
     }
 }

@@ -185,7 +185,7 @@ public final class ModelNode implements AutoCloseable {
                 new StreamGroupCommands(),
                 new StreamPendingCommands(),
                 new StreamInfoCommands(),
-                new BloomFilterCommands(() -> BloomConfig.DEFAULTS),
+                new BloomFilterCommands(() -> BloomConfig.of(config)),
                 new SelectCommands(keyspace, state),
                 new KeyCommands(keyspace::databases, () -> false),
                 new ObjectCommands(() -> false),

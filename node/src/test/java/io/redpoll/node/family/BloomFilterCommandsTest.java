@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
+import io.redpoll.node.dispatch.ModelNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -195,6 +196,22 @@ class BloomFilterCommandsTest {
                     > BF.ADD small a
                     < :0
                     """);
+        }
+    }
+
+    /// When the node is closed, its journal is replayed in a node with the default directives.
+    @Test
+    void directivesApplyToNewFiltersButNotToTheirReplay() {
+        try (var node = new ModelNode("--bf-initial-size", "7", "--bf-error-rate", "0.001")) {
+            node.expect(":1", "BF.ADD", "added", "a");
+            node.expect("+OK", "CONFIG", "SET", "bf-expansion-factor", 0);
+            node.expect("+OK", "BF.RESERVE", "reserved", 0.5, 1);
+            node.expect(
+                    "[:1, -ERR non scaling filter is full]", "BF.INSERT", "inserted", "CAPACITY", 1, "ITEMS", "a", "b");
+
+            node.expect("[:7]", "BF.INFO", "added", "CAPACITY");
+            node.expect("[$nil]", "BF.INFO", "reserved", "EXPANSION");
+            node.expect("[$bf-error-rate, $0.001]", "CONFIG", "GET", "bf-error-rate");
         }
     }
 
