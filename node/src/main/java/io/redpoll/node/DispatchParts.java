@@ -18,9 +18,11 @@ import io.redpoll.node.journal.Journal;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.replay.Appliers;
+import io.redpoll.node.security.AuditLog;
 import io.redpoll.node.store.Keyspace;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// The parts that run commands: those of clients, of the node itself, and of files and masters.
@@ -48,12 +50,14 @@ final class DispatchParts implements AutoCloseable {
             Clock clock,
             Counters counters,
             KeyWaits keyWaits,
-            KeyspaceObservers observers) {
+            KeyspaceObservers observers,
+            AuditLog audit,
+            LongSupplier monitorOutputBytesMax) {
         pauses = new Pauses(state, keyspace.locks(), keyWaits::resumeAll);
         longCommands = new LongCommands(state, pauses);
         keyspace.onLongHold(() -> longCommands.begin(false)::end);
-        logs = new CommandLogs(clock);
-        monitors = new Monitors(clock);
+        logs = new CommandLogs(clock, audit);
+        monitors = new Monitors(clock, monitorOutputBytesMax);
         evictions = new Evictions(state, keyspace, logs.latency);
         dispatchers = new Dispatchers(new DispatcherDependencies(
                 commands,

@@ -237,7 +237,17 @@ public final class Node implements AutoCloseable {
         notifications.publish(pubSubConfig.get().events());
         var keyWaits = new KeyWaits(state);
         var observers = new KeyspaceObservers(keyspace, counters, tracking, notifications, keyWaits, moreObservers);
-        dispatch = new DispatchParts(this::commands, state, keyspace, journal, clock, counters, keyWaits, observers);
+        dispatch = new DispatchParts(
+                this::commands,
+                state,
+                keyspace,
+                journal,
+                clock,
+                counters,
+                keyWaits,
+                observers,
+                accounts.audit(),
+                limits::subscriberBytesMax);
 
         persistence = new PersistenceParts(
                 config,
@@ -347,8 +357,6 @@ public final class Node implements AutoCloseable {
                 () -> ClusterConfig.availabilityZone(config));
         config.follow(MonitoringConfig::of, dispatch.logs::configure);
         dispatch.logs.configure(MonitoringConfig.of(config));
-        dispatch.logs.audit(accounts.audit());
-        dispatch.monitors.limit(limits::subscriberBytesMax);
         var memory = new MemoryFacts(keyspace, sessions, journal);
         var stats = new StatsSection(
                 counters,

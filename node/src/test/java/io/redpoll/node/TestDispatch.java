@@ -21,6 +21,7 @@ import io.redpoll.node.pubsub.Channels;
 import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.pubsub.Tracking;
 import io.redpoll.node.replay.Appliers;
+import io.redpoll.node.security.AuditLog;
 import io.redpoll.node.session.Sessions;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.time.MonotonicClock;
@@ -53,7 +54,8 @@ public final class TestDispatch implements AutoCloseable {
         var notifications = new Notifications(new Channels());
         keyWaits = new KeyWaits(state);
         observers = new KeyspaceObservers(keyspace, counters, tracking, notifications, keyWaits, List.of());
-        parts = new DispatchParts(this::table, state, keyspace, journal, clock, counters, keyWaits, observers);
+        parts = new DispatchParts(
+                this::table, state, keyspace, journal, clock, counters, keyWaits, observers, new AuditLog(), () -> 0);
     }
 
     /// Creates the parts of a master outside a cluster, with the system's clock.

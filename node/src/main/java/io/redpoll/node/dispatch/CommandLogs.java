@@ -39,9 +39,10 @@ public final class CommandLogs {
 
     private final Clock clock;
     private volatile Limits limits = Limits.NONE;
-    private volatile @Nullable AuditLog audit;
+    private final AuditLog audit;
 
-    public CommandLogs(Clock clock) {
+    public CommandLogs(Clock clock, AuditLog audit) {
+        this.audit = audit;
         this.clock = clock;
         this.latency = new LatencyEvents(clock);
     }
@@ -51,16 +52,10 @@ public final class CommandLogs {
         latency.thresholdMs(settings.latencyThresholdMs());
     }
 
-    /// Sets the audit log, which lists administrative commands.
-    public void audit(AuditLog log) {
-        audit = log.isOn() ? log : null;
-    }
-
     /// Writes an administrative command that has run to the audit log.
     void writeAuditEntry(Call call) {
-        var log = audit;
-        if (log != null) {
-            log.ran(call.session().delegation().origin(), arguments(call));
+        if (audit.isOn()) {
+            audit.ran(call.session().delegation().origin(), arguments(call));
         }
     }
 

@@ -26,15 +26,12 @@ public final class Monitors {
     private final Clock clock;
     private final List<Session> sessions = new CopyOnWriteArrayList<>();
     private volatile boolean any;
-    private volatile LongSupplier unsentBytesMax = () -> 0;
+    private final LongSupplier unsentBytesMax;
 
-    public Monitors(Clock clock) {
+    /// @param unsentBytesMax a monitor with more unread bytes is disconnected; 0 means no limit
+    public Monitors(Clock clock, LongSupplier unsentBytesMax) {
         this.clock = clock;
-    }
-
-    /// Sets the output limit: a monitor with more unread bytes is disconnected. 0 means no limit.
-    public void limit(LongSupplier bytesMax) {
-        unsentBytesMax = bytesMax;
+        this.unsentBytesMax = unsentBytesMax;
     }
 
     /// Shows every command to the session from now on, until it ends or is no longer a

@@ -118,7 +118,7 @@ class MonitorCommandsTest {
 
     @Test
     void closedMonitorIsRemovedAtOnce() {
-        var monitors = new Monitors(Clock.SYSTEM);
+        var monitors = new Monitors(Clock.SYSTEM, () -> 0);
         var session =
                 new Session(1, new DiscardingConnection("here"), new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0);
         monitors.add(session);
