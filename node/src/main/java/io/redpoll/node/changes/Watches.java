@@ -47,7 +47,7 @@ public final class Watches implements KeyspaceObserver {
         return isActive;
     }
 
-    private void applyServingLimits() {
+    private void reassess() {
         isActive = !transactionsOfKey.isEmpty();
     }
 
@@ -67,7 +67,7 @@ public final class Watches implements KeyspaceObserver {
         var keys = keysOfTransaction.computeIfAbsent(transaction, none -> new ArrayList<>());
         keys.add(watched);
         transaction.watched(keys.size());
-        applyServingLimits();
+        reassess();
     }
 
     /// The name counts twice, because the map keeps the copy of the first watcher, which may have left.
@@ -93,7 +93,7 @@ public final class Watches implements KeyspaceObserver {
         var watching = transactionsOfKey.get(key);
         if (watching != null && watching.remove(transaction) && watching.isEmpty()) {
             transactionsOfKey.remove(key);
-            applyServingLimits();
+            reassess();
         }
     }
 
@@ -193,6 +193,6 @@ public final class Watches implements KeyspaceObserver {
             }
             return isTouched;
         });
-        applyServingLimits();
+        reassess();
     }
 }
