@@ -2,7 +2,7 @@ package io.redpoll.cli.activity;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Parallel;
 import io.redpoll.proto.cluster.HostAndPort;
@@ -18,7 +18,7 @@ public final class ActivityReader implements AutoCloseable {
     private static final int TIMEOUT_MS = 2_000;
 
     private final Credentials credentials;
-    private final Map<String, RespClient> connections = new ConcurrentHashMap<>();
+    private final Map<String, ServerConnection> connections = new ConcurrentHashMap<>();
     private final Map<String, Counters> last = new ConcurrentHashMap<>();
 
     public ActivityReader(Credentials credentials) {
@@ -46,7 +46,7 @@ public final class ActivityReader implements AutoCloseable {
         try {
             var connection = connections.get(node.getId());
             if (connection == null) {
-                connection = new RespClient(HostAndPort.of(node), credentials, TIMEOUT_MS);
+                connection = new ServerConnection(HostAndPort.of(node), credentials, TIMEOUT_MS);
                 connections.put(node.getId(), connection);
             }
             var counters = Counters.read(connection);
@@ -69,6 +69,6 @@ public final class ActivityReader implements AutoCloseable {
 
     @Override
     public void close() {
-        connections.values().forEach(RespClient::close);
+        connections.values().forEach(ServerConnection::close);
     }
 }

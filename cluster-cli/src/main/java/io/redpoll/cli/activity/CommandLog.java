@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
@@ -103,7 +103,7 @@ public final class CommandLog {
     /// The entries of one node; null if it does not answer.
     private static @Nullable List<Entry> of(HostAndPort node, Credentials credentials, int count, Reason... reasons) {
         var entries = new ArrayList<Entry>();
-        try (var resp = new RespClient(node, credentials)) {
+        try (var resp = new ServerConnection(node, credentials)) {
             for (var reason : reasons) {
                 read(resp, count, reason, entries);
             }
@@ -113,7 +113,7 @@ public final class CommandLog {
         return entries;
     }
 
-    private static void read(RespClient resp, int count, Reason reason, List<Entry> to) {
+    private static void read(ServerConnection resp, int count, Reason reason, List<Entry> to) {
         var reply = resp.callBytes(
                 TIMEOUT_MS,
                 Stream.of(reason.command.formatted(count).split(" ", -1))

@@ -1,6 +1,6 @@
 package io.redpoll.cli.activity;
 
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.OperatorException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -44,7 +44,7 @@ public record Counters(
     /// Reads the counters of a node.
     ///
     /// @throws OperatorException if it does not answer, or if the user is not allowed to run INFO
-    public static Counters read(RespClient node) {
+    public static Counters read(ServerConnection node) {
         var info = info(node, "server", "clients", "memory", "stats", "cpu", "commandstats");
         var commands = new HashMap<String, CommandTime>();
         info.forEach((name, value) -> {
@@ -59,7 +59,7 @@ public record Counters(
     ///
     /// @param sections the INFO sections; name only those that are needed, because the node has to compute them
     /// @throws OperatorException if the node does not answer, or if the user is not allowed to run INFO
-    public static Map<String, String> info(RespClient node, String... sections) {
+    public static Map<String, String> info(ServerConnection node, String... sections) {
         var words = new ArrayList<>(List.of("INFO"));
         words.addAll(List.of(sections));
         var reply = String.valueOf(node.call(words));

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Pause;
@@ -70,7 +70,7 @@ public final class HotKeys {
     }
 
     private static Found search(HostAndPort node, Credentials credentials, int count, Duration time) {
-        try (var resp = new RespClient(node, credentials)) {
+        try (var resp = new ServerConnection(node, credentials)) {
             var start = "HOTKEYS START METRICS 2 CPU NET COUNT %d DURATION %d SAMPLE %d"
                     .formatted(count, Math.max(1, time.toSeconds()), SAMPLE_RATIO);
             require(resp, start);
@@ -87,7 +87,7 @@ public final class HotKeys {
         }
     }
 
-    private static void require(RespClient resp, String command) {
+    private static void require(ServerConnection resp, String command) {
         var reply = String.valueOf(resp.call(List.of(command.split(" ", -1))));
         if (reply.startsWith("(error)")) {
             throw new OperatorException(resp.address().display() + ": " + reply.substring("(error) ".length()));

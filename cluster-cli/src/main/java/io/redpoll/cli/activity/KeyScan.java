@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Tasks;
@@ -116,7 +116,7 @@ public final class KeyScan {
     }
 
     private boolean scan(HostAndPort node) {
-        try (var resp = new RespClient(node, credentials)) {
+        try (var resp = new ServerConnection(node, credentials)) {
             resp.call(List.of("READONLY"));
             var cursor = "0".getBytes(US_ASCII);
             do {
@@ -139,7 +139,7 @@ public final class KeyScan {
         }
     }
 
-    private void measure(RespClient resp, List<byte[]> keys) {
+    private void measure(ServerConnection resp, List<byte[]> keys) {
         for (var key : keys) {
             if (order == Order.LARGEST) {
                 sendMemoryUsage(resp, key);
@@ -168,7 +168,7 @@ public final class KeyScan {
         }
     }
 
-    private static void sendMemoryUsage(RespClient resp, byte[] key) {
+    private static void sendMemoryUsage(ServerConnection resp, byte[] key) {
         resp.send(word("MEMORY"), word("USAGE"), key, word("SAMPLES"), word(SAMPLES));
     }
 
@@ -185,7 +185,7 @@ public final class KeyScan {
         }
     }
 
-    private static ScannedKey described(RespClient resp, byte[] key, long rank) {
+    private static ScannedKey described(ServerConnection resp, byte[] key, long rank) {
         resp.send(word("TYPE"), key);
         resp.send(word("PTTL"), key);
         sendMemoryUsage(resp, key);

@@ -3,7 +3,7 @@ package io.redpoll.cli.backup;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.proto.cluster.HostAndPort;
 import java.time.Duration;
@@ -15,13 +15,13 @@ import java.util.List;
 final class WritePause implements AutoCloseable {
     private static final byte[] CLIENT = "CLIENT".getBytes(US_ASCII);
 
-    private final List<RespClient> masters = new ArrayList<>();
+    private final List<ServerConnection> masters = new ArrayList<>();
     private boolean holds;
 
     /// Connects; does not pause anything yet.
     WritePause(List<HostAndPort> addresses, Credentials credentials) {
         try {
-            addresses.forEach(address -> masters.add(new RespClient(address, credentials)));
+            addresses.forEach(address -> masters.add(new ServerConnection(address, credentials)));
         } catch (OperatorException e) {
             close();
             throw e;
@@ -65,6 +65,6 @@ final class WritePause implements AutoCloseable {
     @Override
     public void close() {
         end();
-        masters.forEach(RespClient::close);
+        masters.forEach(ServerConnection::close);
     }
 }

@@ -1,7 +1,7 @@
 package io.redpoll.cli.cluster;
 
 import io.redpoll.cli.connection.AddressParser;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.HostAndPort;
@@ -17,7 +17,7 @@ public final class ClusterMasters {
     /// Asks a node for the masters with CLUSTER SLOTS, so only the node's client port is needed.
     ///
     /// @throws OperatorException if a slot has no master
-    public static Map<HostAndPort, BitSet> of(RespClient asked) {
+    public static Map<HostAndPort, BitSet> of(ServerConnection asked) {
         var masters = new LinkedHashMap<HostAndPort, BitSet>();
         var all = new BitSet(HashSlot.COUNT);
         if (asked.call(List.of("CLUSTER", "SLOTS")) instanceof List<?> ranges) {
@@ -45,7 +45,7 @@ public final class ClusterMasters {
     }
 
     /// The address of a master. A node that does not know its own address leaves it empty.
-    private static HostAndPort address(RespClient asked, List<?> master) {
+    private static HostAndPort address(ServerConnection asked, List<?> master) {
         var host = master.get(0) instanceof String named && !named.isEmpty() && !named.equals("?")
                 ? named
                 : asked.address().host();

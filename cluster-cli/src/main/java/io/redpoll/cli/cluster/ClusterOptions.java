@@ -4,8 +4,8 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.cli.connection.AddressParser;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Terminal;
@@ -118,7 +118,7 @@ public final class ClusterOptions {
             throw new OperatorException(
                     process.display() + " runs without a cluster: start it with --cluster-enabled yes");
         }
-        try (var resp = new RespClient(process, credentials)) {
+        try (var resp = new ServerConnection(process, credentials)) {
             var configured = Sentinels.knownBy(resp);
             var listed = Sentinels.inMap(status.getMap(), !configured.isEmpty());
             return Sentinels.of(listed.isEmpty() ? configured : listed, status.getMap(), credentials, channels);

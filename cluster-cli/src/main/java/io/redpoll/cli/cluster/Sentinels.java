@@ -4,8 +4,8 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.cli.connection.AddressParser;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Parallel;
@@ -124,7 +124,7 @@ public final class Sentinels {
     }
 
     /// The sentinels in a node's configuration; none if the directive is empty.
-    public static List<HostAndPort> knownBy(RespClient node) {
+    public static List<HostAndPort> knownBy(ServerConnection node) {
         String value = node.config("cluster-sentinels");
         return value == null
                 ? List.of()

@@ -2,7 +2,7 @@ package io.redpoll.cli.cluster;
 
 import io.redpoll.cli.connection.Credentials;
 import io.redpoll.cli.connection.Pipeline;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.HostAndPort;
@@ -66,7 +66,7 @@ public final class TargetMasters {
         var open = new ArrayList<Pipeline>();
         try {
             for (var node : nodes) {
-                open.add(new Pipeline(new RespClient(node, credentials), refused));
+                open.add(new Pipeline(new ServerConnection(node, credentials), refused));
             }
             return List.copyOf(open);
         } catch (OperatorException e) {

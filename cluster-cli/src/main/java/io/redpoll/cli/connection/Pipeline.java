@@ -16,7 +16,7 @@ public final class Pipeline implements AutoCloseable {
     /// The timeout is long, because a node may pause writes while its disk is behind, and FLUSHALL may be slow.
     private static final int TIMEOUT_MS = 60_000;
 
-    private final RespClient client;
+    private final ServerConnection client;
     private final BiConsumer<String, String> refused;
     private final List<String> unanswered = new ArrayList<>();
     private long bytes;
@@ -24,7 +24,7 @@ public final class Pipeline implements AutoCloseable {
 
     /// @param refused called with the name and the error of each failed command; it should throw if failures are not
     ///     acceptable
-    public Pipeline(RespClient client, BiConsumer<String, String> refused) {
+    public Pipeline(ServerConnection client, BiConsumer<String, String> refused) {
         this.client = client;
         this.refused = refused;
         client.timeoutMs(TIMEOUT_MS);
@@ -55,7 +55,7 @@ public final class Pipeline implements AutoCloseable {
     /// Like [#send(byte[]...)], with an argument that may be large, and is never in memory as a whole.
     ///
     /// @param length size of that argument in bytes
-    public void send(List<byte[]> before, long length, RespClient.Word large, List<byte[]> behind) {
+    public void send(List<byte[]> before, long length, ServerConnection.Word large, List<byte[]> behind) {
         if (length >= UNANSWERED_BYTES_MAX) {
             await();
         }
@@ -80,7 +80,7 @@ public final class Pipeline implements AutoCloseable {
 
     /// Waits for all replies so far, then sends a command and returns its reply.
     ///
-    /// @return see [RespClient#callBytes(int, List)]
+    /// @return see [ServerConnection#callBytes(int, List)]
     @Nullable
     public Object ask(byte[]... words) {
         await();

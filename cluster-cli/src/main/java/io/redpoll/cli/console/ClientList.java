@@ -1,6 +1,6 @@
 package io.redpoll.cli.console;
 
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.Parallel;
@@ -108,7 +108,7 @@ final class ClientList {
 
     /// Reads a node's connections. The reading is empty if the node does not answer.
     private Reading read(HostAndPort node) {
-        try (var resp = new RespClient(node, session.credentials)) {
+        try (var resp = new ServerConnection(node, session.credentials)) {
             var reply = Replies.require(resp.call(List.of("CLIENT", "LIST")));
             return Reading.of(node, System.nanoTime(), reply);
         } catch (NoAnswerException e) {

@@ -4,8 +4,8 @@ import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.Sentinels;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.proto.cluster.HostAndPort;
@@ -135,7 +135,7 @@ final class ClusterAccess {
     private void requireAccess(Credentials credentials) {
         var silent = new OperatorException("no node is known");
         for (var node : nodes.isEmpty() ? List.of(ClusterOptions.nodeOrDefault(seed)) : nodes) {
-            try (var resp = new RespClient(node, credentials, TIMEOUT_MS)) {
+            try (var resp = new ServerConnection(node, credentials, TIMEOUT_MS)) {
                 for (var command : NEEDED) {
                     Replies.require(resp.call(command));
                 }

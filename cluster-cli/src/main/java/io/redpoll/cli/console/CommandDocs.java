@@ -5,7 +5,7 @@ import static io.redpoll.cli.console.Replies.list;
 import static io.redpoll.cli.console.Replies.shown;
 
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
 import java.util.List;
@@ -41,7 +41,7 @@ final class CommandDocs {
     }
 
     private static @Nullable Object run(Session session, Credentials credentials, Object[] words) {
-        try (var resp = new RespClient(Nodes.anyMaster(session.monitor.view()), credentials)) {
+        try (var resp = new ServerConnection(Nodes.anyMaster(session.monitor.view()), credentials)) {
             return Replies.of(resp, words);
         }
     }

@@ -1,12 +1,13 @@
 package io.redpoll.cli.console;
 
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigWords;
 import io.redpoll.proto.cluster.HostAndPort;
+import io.redpoll.proto.resp.ReplyReader;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.util.ArrayList;
@@ -107,13 +108,13 @@ final class CommandLine {
     }
 
     private JsonNode send(HostAndPort node, String command, List<byte[]> words, ObjectNode result) {
-        try (var resp = new RespClient(node, session.credentials, TIMEOUT_SECONDS * 1000)) {
+        try (var resp = new ServerConnection(node, session.credentials, TIMEOUT_SECONDS * 1000)) {
             resp.call(List.of("READONLY")); // so that a replica serves reads
-            var reader =
-                    new BoundedReply(resp.handOver(words.toArray(byte[][]::new)).getInputStream(), REPLY_BYTES_MAX);
-            var reply = isReadOnly ? PasswordHashes.hide(command, reader.read()) : reader.read();
-            return result.put("reply", BoundedReply.text(reply))
-                    .put("failed", reply instanceof BoundedReply.Status status && status.isError())
+            var reader = resp.handOver(words.toArray(byte[][]::new)).replies();
+            var received = reader.readAtMost(REPLY_BYTES_MAX);
+            var reply = isReadOnly ? PasswordHashes.hide(command, received) : received;
+            return result.put("reply", ReplyText.of(reply))
+                    .put("failed", reply instanceof ReplyReader.Status status && status.isError())
                     .put("cut", reader.isCut());
         } catch (SocketTimeoutException e) {
             throw new OperatorException(

@@ -1,12 +1,13 @@
 package io.redpoll.cli.console;
 
 import io.redpoll.cli.activity.SilentNodes;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Tasks;
 import io.redpoll.proto.cluster.HostAndPort;
+import io.redpoll.proto.resp.ReplyReader;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
@@ -90,10 +91,10 @@ final class CommandSampler {
 
     /// Reads commands until there are enough for one second. Returns the rest of that second.
     private Duration readSample(HostAndPort node, int perSecond, long endNs) throws IOException {
-        try (var resp = new RespClient(node, session.credentials)) {
-            var socket = resp.handOver(List.of("MONITOR"));
-            socket.setSoTimeout(READ_TIMEOUT_MS);
-            var replies = new BoundedReply(socket.getInputStream(), LINE_BYTES_MAX);
+        try (var resp = new ServerConnection(node, session.credentials)) {
+            var client = resp.handOver(List.of("MONITOR"));
+            client.timeoutMs(READ_TIMEOUT_MS);
+            var replies = client.replies();
             long beganNs = System.nanoTime();
             int count = 0;
             while (System.nanoTime() - endNs < 0 && !Thread.currentThread().isInterrupted()) {
@@ -111,15 +112,15 @@ final class CommandSampler {
     }
 
     /// Returns whether a command has arrived.
-    private boolean readCommand(HostAndPort node, BoundedReply replies) throws IOException {
+    private boolean readCommand(HostAndPort node, ReplyReader replies) throws IOException {
         try {
-            if (!(replies.read() instanceof BoundedReply.Status status)) {
+            if (!(replies.readAtMost(LINE_BYTES_MAX) instanceof ReplyReader.Status status)) {
                 throw new IOException("MONITOR has sent something other than a command");
             }
             if (status.isError()) {
-                throw new OperatorException(status.text());
+                throw new OperatorException(ReplyText.shown(status));
             }
-            var line = LINE.matcher(status.text());
+            var line = LINE.matcher(ReplyText.shown(status));
             return line.matches()
                     && unsent.offer(Json.object()
                             .put("time", Double.parseDouble(line.group(1)))

@@ -9,7 +9,7 @@ import io.redpoll.cli.activity.KeyScan;
 import io.redpoll.cli.activity.KeyScan.Order;
 import io.redpoll.cli.activity.KeysCommand;
 import io.redpoll.cli.cluster.ClusterView;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.proto.cluster.HostAndPort;
 import java.io.IOException;
@@ -203,7 +203,7 @@ final class ConsoleApi {
     /// Makes a replica the master of its shard. The node checks whether the user may do that.
     private static JsonNode failover(Session session, String replica) {
         var node = session.monitor.view().find(replica); // no other process receives the password
-        try (var resp = new RespClient(HostAndPort.of(node), session.credentials)) {
+        try (var resp = new ServerConnection(HostAndPort.of(node), session.credentials)) {
             return object().put("reply", Replies.require(resp.call(List.of("CLUSTER", "FAILOVER"))));
         }
     }

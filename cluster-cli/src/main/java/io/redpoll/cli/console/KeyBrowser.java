@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.redpoll.cli.activity.KeyName;
 import io.redpoll.cli.connection.Pipeline;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
@@ -69,7 +69,7 @@ final class KeyBrowser {
                 position = "0";
                 continue;
             }
-            try (var resp = new RespClient(view.address(masters.get(shard)), session.credentials)) {
+            try (var resp = new ServerConnection(view.address(masters.get(shard)), session.credentials)) {
                 do {
                     var reply = resp.callBytes(
                             TIMEOUT_MS, words("SCAN", position, "MATCH", match, "COUNT", Integer.toString(SCAN_KEYS)));
@@ -101,7 +101,7 @@ final class KeyBrowser {
             if (view.status(master) == null) {
                 return null;
             }
-            try (var resp = new RespClient(view.address(master), session.credentials)) {
+            try (var resp = new ServerConnection(view.address(master), session.credentials)) {
                 return number(resp, "EXISTS", key) > 0 ? summary(resp, key) : null;
             }
         } catch (OperatorException unknown) {
@@ -113,7 +113,7 @@ final class KeyBrowser {
         return wanted.contains("*") ? wanted : wanted.replaceAll("[\\\\\\[\\]?]", "\\\\$0") + "*";
     }
 
-    private static ObjectNode summary(RespClient resp, byte[] key) {
+    private static ObjectNode summary(ServerConnection resp, byte[] key) {
         resp.send(Pipeline.words("TYPE", key));
         resp.send(Pipeline.words("PTTL", key));
         resp.send(Pipeline.words("MEMORY", "USAGE", key));
@@ -131,7 +131,7 @@ final class KeyBrowser {
     /// @param from the position at which the part begins, taken from the previous reply; empty for the beginning
     JsonNode show(String id, String from) {
         var key = KeyName.ofId(id);
-        try (var resp = new RespClient(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
+        try (var resp = new ServerConnection(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
             var root = summary(resp, key);
             root.put("node", resp.address().display());
             switch (root.get("type").asString()) {
@@ -153,7 +153,7 @@ final class KeyBrowser {
     JsonNode element(String id, String name) {
         var key = KeyName.ofId(id);
         var element = name.getBytes(UTF_8);
-        try (var resp = new RespClient(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
+        try (var resp = new ServerConnection(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
             var root = summary(resp, key);
             switch (root.get("type").asString()) {
                 case NO_ACCESS -> throw new OperatorException("this user has no access to the key");
@@ -170,7 +170,7 @@ final class KeyBrowser {
         rows(to, value == null ? List.of() : List.of(element, value), 2);
     }
 
-    private static void text(RespClient resp, byte[] key, ObjectNode to) {
+    private static void text(ServerConnection resp, byte[] key, ObjectNode to) {
         to.put("length", number(resp, "STRLEN", key));
         var value = (byte[]) require(resp, "GETRANGE", key, "0", Integer.toString(TEXT_PART - 1));
         var shown = KeyName.shown(value);
@@ -188,7 +188,7 @@ final class KeyBrowser {
     }
 
     private static void byIndex(
-            RespClient resp, byte[] key, String from, ObjectNode to, String length, String range, int width) {
+            ServerConnection resp, byte[] key, String from, ObjectNode to, String length, String range, int width) {
         long first = from.isEmpty() ? 0 : Long.parseLong(from);
         long count = number(resp, length, key);
         to.put("length", count);
@@ -213,7 +213,7 @@ final class KeyBrowser {
     }
 
     private static void byCursor(
-            RespClient resp, byte[] key, String from, ObjectNode to, String length, String scan, int width) {
+            ServerConnection resp, byte[] key, String from, ObjectNode to, String length, String scan, int width) {
         to.put("length", number(resp, length, key));
         var reply = (List<?>)
                 require(resp, scan, key, from.isEmpty() ? "0" : from, "COUNT", Integer.toString(partSize(to)));
@@ -248,7 +248,7 @@ final class KeyBrowser {
     }
 
     /// The entries, the groups, and their oldest pending entries.
-    private static void stream(RespClient resp, byte[] key, String from, ObjectNode to) {
+    private static void stream(ServerConnection resp, byte[] key, String from, ObjectNode to) {
         to.put("length", number(resp, "XLEN", key));
         var first = from.isEmpty() ? "-" : "(" + from;
         var entries = (List<?>) require(resp, "XRANGE", key, first, "+", "COUNT", Integer.toString(partSize(to)));
@@ -284,14 +284,14 @@ final class KeyBrowser {
         return text.toString();
     }
 
-    private static long number(RespClient resp, Object... words) {
+    private static long number(ServerConnection resp, Object... words) {
         return require(resp, words) instanceof Long number ? number : 0;
     }
 
     /// Runs a command. Text arguments are sent in ASCII.
     ///
     /// @throws OperatorException if the node refuses, or if the reply is nil
-    private static Object require(RespClient resp, Object... words) {
+    private static Object require(ServerConnection resp, Object... words) {
         var reply = Replies.of(resp, words);
         if (reply == null) {
             throw new OperatorException("the key does not exist any more");

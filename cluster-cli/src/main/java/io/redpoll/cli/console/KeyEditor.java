@@ -3,7 +3,7 @@ package io.redpoll.cli.console;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.redpoll.cli.activity.KeyName;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.node.config.ConfigWords;
@@ -33,7 +33,7 @@ final class KeyEditor {
 
     JsonNode change(JsonNode body) {
         var key = KeyName.ofId(body.path("id").asString(""));
-        try (var resp = new RespClient(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
+        try (var resp = new ServerConnection(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
             switch (body.path("change").asString("")) {
                 case "text" -> replaceText(resp, key, body);
                 case "delete" -> Replies.of(resp, "UNLINK", key);
@@ -46,7 +46,7 @@ final class KeyEditor {
         }
     }
 
-    private static void replaceText(RespClient resp, byte[] key, JsonNode body) {
+    private static void replaceText(ServerConnection resp, byte[] key, JsonNode body) {
         if (!body.path("text").isString() || !body.path("old").isString()) {
             throw new OperatorException("the new or the old text is missing");
         }
@@ -55,7 +55,7 @@ final class KeyEditor {
         require(Replies.of(resp, "SET", key, text, "IFEQ", old, "KEEPTTL"), CHANGED);
     }
 
-    private static void add(RespClient resp, byte[] key, JsonNode body) {
+    private static void add(ServerConnection resp, byte[] key, JsonNode body) {
         var first = value(body, 0);
         require(Replies.of(resp, "EXISTS", key), CHANGED); // a new key would not have the expiry of the old one
         switch (body.path("type").asString("")) {
@@ -68,7 +68,7 @@ final class KeyEditor {
         }
     }
 
-    private static void replace(RespClient resp, byte[] key, JsonNode body) {
+    private static void replace(ServerConnection resp, byte[] key, JsonNode body) {
         var old = old(body, 0);
         long index = body.path("index").asLong(0);
         switch (body.path("type").asString("")) {
@@ -95,7 +95,7 @@ final class KeyEditor {
         }
     }
 
-    private static void replaceMember(RespClient resp, byte[] key, byte[] old, byte[] member) {
+    private static void replaceMember(ServerConnection resp, byte[] key, byte[] old, byte[] member) {
         if (isDone(Replies.of(resp, "SISMEMBER", key, member))) {
             throw new OperatorException(EXISTS);
         }
@@ -107,7 +107,7 @@ final class KeyEditor {
                 List.of(List.of("SADD", key, member), List.of("SREM", key, old)));
     }
 
-    private static void delete(RespClient resp, byte[] key, JsonNode body) {
+    private static void delete(ServerConnection resp, byte[] key, JsonNode body) {
         var old = old(body, 0);
         switch (body.path("type").asString("")) {
             case "hash" -> require(Replies.of(resp, "HDEL", key, old), CHANGED);
@@ -130,7 +130,7 @@ final class KeyEditor {
 
     /// Runs the commands if the element is unchanged.
     private static void transaction(
-            RespClient resp, byte[] key, BooleanSupplier isUnchanged, List<List<Object>> commands) {
+            ServerConnection resp, byte[] key, BooleanSupplier isUnchanged, List<List<Object>> commands) {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             Replies.of(resp, "WATCH", key);
             if (!isUnchanged.getAsBoolean()) {

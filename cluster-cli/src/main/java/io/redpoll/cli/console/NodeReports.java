@@ -4,12 +4,13 @@ import static io.redpoll.cli.console.Replies.list;
 import static io.redpoll.cli.console.Replies.shown;
 
 import io.redpoll.cli.activity.SilentNodes;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Parallel;
 import io.redpoll.proto.cluster.HostAndPort;
+import io.redpoll.proto.resp.ReplyReader;
 import io.redpoll.proto.rpc.NodeEntry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -47,7 +48,7 @@ final class NodeReports {
         });
     }
 
-    private static void addChannels(Session session, RespClient resp, String prefix, List<ObjectNode> to) {
+    private static void addChannels(Session session, ServerConnection resp, String prefix, List<ObjectNode> to) {
         var words = new ArrayList<Object>(List.of("PUBSUB", prefix + "NUMSUB"));
         words.addAll(channels(session, resp.address(), prefix + "CHANNELS"));
         var counts = list(Replies.of(resp, words.toArray()));
@@ -63,11 +64,10 @@ final class NodeReports {
 
     /// Uses another connection, because there may be millions of channels, and the rest of the reply is not read.
     private static List<?> channels(Session session, HostAndPort node, String subcommand) {
-        try (var resp = new RespClient(node, session.credentials)) {
-            var socket = resp.handOver(List.of("PUBSUB", subcommand));
-            var reply = new BoundedReply(socket.getInputStream(), CHANNELS_BYTES_MAX).read();
-            if (reply instanceof BoundedReply.Status refusal) {
-                throw new OperatorException(refusal.text());
+        try (var resp = new ServerConnection(node, session.credentials)) {
+            var reply = resp.handOver(List.of("PUBSUB", subcommand)).replies().readAtMost(CHANNELS_BYTES_MAX);
+            if (reply instanceof ReplyReader.Status refusal) {
+                throw new OperatorException(ReplyText.shown(refusal));
             }
             return list(reply);
         } catch (IOException e) {
@@ -95,7 +95,7 @@ final class NodeReports {
         return table(session, Nodes.masters(session.monitor.view()), metric, SLOTS_MAX, resp -> slots(resp, metric));
     }
 
-    private static List<ObjectNode> slots(RespClient resp, String metric) {
+    private static List<ObjectNode> slots(ServerConnection resp, String metric) {
         var reply =
                 resp.call(List.of("CLUSTER", "SLOT-STATS", "ORDERBY", metric, "LIMIT", Integer.toString(SLOTS_MAX)));
         if (reply instanceof String refusal && refusal.contains("sort metric")) {
@@ -123,13 +123,13 @@ final class NodeReports {
             List<String> nodes,
             String column,
             int rowsMax,
-            Function<RespClient, List<ObjectNode>> report) {
+            Function<ServerConnection, List<ObjectNode>> report) {
         var view = session.monitor.view();
         var silent = ConcurrentHashMap.<HostAndPort>newKeySet();
         var reports = Parallel.ask(nodes, id -> {
             var node = view.address(id);
             if (view.status(id) != null) {
-                try (var resp = new RespClient(node, session.credentials)) {
+                try (var resp = new ServerConnection(node, session.credentials)) {
                     return report.apply(resp).stream()
                             .map(row -> row.put("node", node.display()))
                             .toList();

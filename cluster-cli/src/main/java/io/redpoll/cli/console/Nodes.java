@@ -2,11 +2,11 @@ package io.redpoll.cli.console;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.ShardEntry;
 import java.util.List;
-import redis.clients.jedis.util.JedisClusterCRC16;
 
 /// Chooses the nodes to which a request is sent.
 final class Nodes {
@@ -35,7 +35,7 @@ final class Nodes {
 
     /// Like [#masterOf], but returns the master's id.
     static String masterIdOf(ClusterView view, byte[] key) {
-        int slot = JedisClusterCRC16.getSlot(key);
+        int slot = HashSlot.of(key);
         return view.map().getShardsList().stream()
                 .filter(shard -> SlotRanges.of(shard.getSlotsList()).get(slot))
                 .findFirst()

@@ -2,8 +2,8 @@ package io.redpoll.cli.console;
 
 import io.redpoll.cli.backup.BackupCommand;
 import io.redpoll.cli.cluster.ClusterOptions;
-import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.membership.AddCommand;
 import io.redpoll.cli.membership.RemoveCommand;
 import io.redpoll.cli.slots.MoveOptions;
@@ -134,7 +134,7 @@ final class Operations {
 
     /// Each node may have its own rules for a user.
     private static void requirePermissions(Session session, HostAndPort node, List<String> commands) {
-        try (var resp = new RespClient(node, session.credentials)) {
+        try (var resp = new ServerConnection(node, session.credentials)) {
             for (var command : commands) {
                 var words = new ArrayList<>(List.of("ACL", "DRYRUN", session.user));
                 words.addAll(List.of(command.split(" ", -1)));

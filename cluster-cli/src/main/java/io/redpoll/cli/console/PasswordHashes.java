@@ -2,6 +2,7 @@ package io.redpoll.cli.console;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.redpoll.proto.resp.ReplyReader;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +15,7 @@ final class PasswordHashes {
     private PasswordHashes() {}
 
     /// @param command as in COMMAND INFO, such as `acl|list`
-    /// @param reply as [BoundedReply] reads it
+    /// @param reply as [ReplyReader] reads it
     static @Nullable Object hide(String command, @Nullable Object reply) {
         if (!command.equals("acl|list") && !command.equals("acl|getuser")) {
             return reply;

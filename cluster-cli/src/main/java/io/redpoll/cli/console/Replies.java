@@ -2,7 +2,7 @@ package io.redpoll.cli.console;
 
 import io.redpoll.cli.activity.KeyName;
 import io.redpoll.cli.connection.Pipeline;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
 import java.util.List;
@@ -27,7 +27,7 @@ final class Replies {
     /// Runs a command. Text arguments are sent in ASCII, and each string of the reply is a `byte[]`.
     ///
     /// @throws OperatorException if the node refuses
-    static @Nullable Object of(RespClient resp, Object... words) {
+    static @Nullable Object of(ServerConnection resp, Object... words) {
         var reply = resp.callBytes(TIMEOUT_MS, List.of(Pipeline.words(words)));
         if (reply instanceof String error) {
             require(error);

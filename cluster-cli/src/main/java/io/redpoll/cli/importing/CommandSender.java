@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import redis.clients.jedis.util.JedisClusterCRC16;
 
 /// Forwards the commands of a source master's replication stream to the target, each to the master of its slot.
 ///
@@ -197,7 +196,7 @@ final class CommandSender {
             }
             cursor = next;
             for (var each : keys) {
-                if (each instanceof byte[] key && slots.get(JedisClusterCRC16.getSlot(key))) {
+                if (each instanceof byte[] key && slots.get(HashSlot.of(key))) {
                     master.send(words("UNLINK", key));
                 }
             }

@@ -7,18 +7,22 @@ import io.redpoll.cli.cluster.TargetMasters;
 import io.redpoll.cli.connection.Pipeline;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.platform.bytes.HashSlot;
+import java.lang.foreign.Arena;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import redis.clients.jedis.util.JedisClusterCRC16;
 
 /// Runs a command whose keys are in several slots of a cluster, for instance a RENAME from a single server.
 ///
 /// The keys are copied to temporary names in the slot of the first key, the command runs there, and its results are
 /// copied back.
 final class CrossSlotCommand {
+    /// Room for the digits of any `int` and a terminating zero.
+    private static final int TAG_BYTES_MAX = 16;
+
     private final TargetMasters target;
     private final List<Pipeline> masters;
 
@@ -40,13 +44,13 @@ final class CrossSlotCommand {
     /// @param positions indexes of the keys among the words
     void run(byte[][] command, KeyPositions positions) {
         masters.forEach(Pipeline::await);
-        int destinationSlot = JedisClusterCRC16.getSlot(command[positions.at(0)]);
+        int destinationSlot = HashSlot.of(command[positions.at(0)]);
         var destinationMaster = masters.get(target.indexOf(destinationSlot));
         Map<String, Copy> copies = new LinkedHashMap<>();
         var moved = command.clone();
         for (int i = 0; i < positions.count(); i++) {
             var key = command[positions.at(i)];
-            if (JedisClusterCRC16.getSlot(key) == destinationSlot) {
+            if (HashSlot.of(key) == destinationSlot) {
                 continue;
             }
             var copy = copies.get(Arrays.toString(key));
@@ -73,7 +77,7 @@ final class CrossSlotCommand {
     }
 
     private Pipeline master(byte[] key) {
-        return masters.get(target.indexOf(JedisClusterCRC16.getSlot(key)));
+        return masters.get(target.indexOf(HashSlot.of(key)));
     }
 
     /// Copies a key with its expiry time. If the key does not exist, the destination key is deleted.
@@ -97,10 +101,14 @@ final class CrossSlotCommand {
 
     /// A hash tag for the slot: the lowest number that hashes to that slot.
     static String tag(int slot) {
-        for (int number = 0; ; number++) {
-            var tag = Integer.toString(number);
-            if (JedisClusterCRC16.getSlot(tag) == slot) {
-                return tag;
+        try (var arena = Arena.ofConfined()) {
+            var digits = arena.allocate(TAG_BYTES_MAX);
+            for (int number = 0; ; number++) {
+                var tag = Integer.toString(number);
+                digits.setString(0, tag);
+                if (HashSlot.of(digits.address(), tag.length()) == slot) {
+                    return tag;
+                }
             }
         }
     }

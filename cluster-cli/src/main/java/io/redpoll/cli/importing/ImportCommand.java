@@ -4,7 +4,7 @@ import io.redpoll.cli.cluster.ClusterMasters;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.TargetMasters;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.Cleanup;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
@@ -132,7 +132,7 @@ public final class ImportCommand implements Callable<Integer> {
 
     private TargetMasters target() {
         var asked = ClusterOptions.nodeOrDefault(seed);
-        try (var node = new RespClient(asked, credentials)) {
+        try (var node = new ServerConnection(asked, credentials)) {
             if ("1".equals(Sources.info(node, "cluster", "cluster_enabled"))) {
                 return TargetMasters.of(ClusterMasters.of(node));
             }
@@ -149,7 +149,7 @@ public final class ImportCommand implements Callable<Integer> {
             if (sources.masters().containsKey(node)) {
                 throw new OperatorException(node.display() + " is both the source and the target");
             }
-            try (var client = new RespClient(node, credentials)) {
+            try (var client = new ServerConnection(node, credentials)) {
                 there += String.valueOf(client.call(List.of("INFO", "keyspace")))
                         .lines()
                         .filter(line -> line.matches("db[0-9]+:keys=[0-9]+,.*"))

@@ -3,7 +3,7 @@ package io.redpoll.cli.importing;
 import io.redpoll.cli.cluster.TargetMasters;
 import io.redpoll.cli.connection.Credentials;
 import io.redpoll.cli.connection.Pipeline;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.proto.cluster.HostAndPort;
 import java.util.List;
@@ -34,7 +34,7 @@ final class ImportMode implements AutoCloseable {
     }
 
     private void set(HostAndPort node, String value) {
-        try (var client = new RespClient(node, credentials)) {
+        try (var client = new ServerConnection(node, credentials)) {
             var reply = client.call(List.of("CONFIG", "SET", "import-mode", value));
             if (!"OK".equals(reply)) {
                 throw new OperatorException(node.display() + " refused CONFIG SET import-mode: " + reply);

@@ -1,18 +1,15 @@
 package io.redpoll.cli.importing;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Pause;
 import io.redpoll.proto.cluster.HostAndPort;
+import io.redpoll.proto.resp.RespClient;
 import io.redpoll.proto.resp.SnapshotTransfer;
-import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,8 +41,11 @@ final class SourceLink implements AutoCloseable {
     private final Thread receiving;
     private final Thread acknowledging;
 
-    private volatile @Nullable RespClient client;
-    private volatile @Nullable Socket socket;
+    private volatile @Nullable ServerConnection client;
+
+    /// The connection once the master has accepted PSYNC.
+    private volatile @Nullable RespClient stream;
+
     private volatile @Nullable OperatorException failure;
     private volatile boolean isClosed;
     private volatile long applied;
@@ -89,7 +89,7 @@ final class SourceLink implements AutoCloseable {
 
     /// Asks the master for its current replication offset, over a separate connection.
     long offset() {
-        try (var asked = new RespClient(master, credentials)) {
+        try (var asked = new ServerConnection(master, credentials)) {
             var offset = Sources.info(asked, "replication", "master_repl_offset");
             if (offset == null || !offset.matches("[0-9]{1,18}")) {
                 throw new OperatorException(master.display() + " does not tell its replication offset");
@@ -185,7 +185,7 @@ final class SourceLink implements AutoCloseable {
     /// @param from position of the first missing byte; −1 to get an RDB file first
     private void synchronize(long from) throws IOException {
         closeClient();
-        var made = new RespClient(master, credentials);
+        var made = new ServerConnection(master, credentials);
         client = made;
         var agreed = made.call(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
         if (!"OK".equals(agreed)) {
@@ -196,8 +196,8 @@ final class SourceLink implements AutoCloseable {
         }
         made.call(List.of("REPLCONF", "version", VALKEY_VERSION)); // Redis refuses this option
         var open = made.handOver(List.of("PSYNC", history, Long.toString(from)));
-        open.setSoTimeout(SILENCE_MS_MAX);
-        in = new BufferedInputStream(open.getInputStream(), PART_BYTES);
+        open.timeoutMs(SILENCE_MS_MAX);
+        in = open.in();
         var reply = SnapshotTransfer.line(in);
         var words = reply.split(" ", -1);
         if (words[0].equals("+FULLRESYNC")) {
@@ -216,7 +216,7 @@ final class SourceLink implements AutoCloseable {
         } else {
             throw new IOException("PSYNC was refused: " + reply);
         }
-        socket = open;
+        stream = open;
     }
 
     /// Acknowledges commands up to an offset. The source shows it in INFO, and uses it for WAIT.
@@ -237,12 +237,10 @@ final class SourceLink implements AutoCloseable {
     }
 
     synchronized void acknowledgeNow() {
-        var open = socket;
-        var offset = Long.toString(applied);
-        var command = "*3\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n$%d\r\n%s\r\n".formatted(offset.length(), offset);
+        var open = stream;
         try {
             if (open != null) {
-                open.getOutputStream().write(command.getBytes(US_ASCII));
+                open.send("REPLCONF", "ACK", Long.toString(applied));
             }
         } catch (IOException e) {
             // Ignored: the thread that receives commands gets the same error and reconnects.

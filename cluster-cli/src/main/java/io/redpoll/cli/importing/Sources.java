@@ -3,7 +3,7 @@ package io.redpoll.cli.importing;
 import io.redpoll.cli.cluster.ClusterMasters;
 import io.redpoll.cli.connection.AddressParser;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.HostAndPort;
@@ -38,10 +38,10 @@ record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
         }
     }
 
-    private static Sources cluster(RespClient asked, Credentials credentials) {
+    private static Sources cluster(ServerConnection asked, Credentials credentials) {
         var masters = ClusterMasters.of(asked);
         masters.forEach((master, slots) -> {
-            try (var client = new RespClient(master, credentials)) {
+            try (var client = new ServerConnection(master, credentials)) {
                 IMPORTING_SLOT
                         .matcher(String.valueOf(client.call(List.of("CLUSTER", "NODES"))))
                         .results()
@@ -52,12 +52,12 @@ record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
     }
 
     /// A sentinel may have no password even if its master has one.
-    private static RespClient connect(SourceAddress source, Credentials credentials) {
+    private static ServerConnection connect(SourceAddress source, Credentials credentials) {
         try {
-            return new RespClient(source.address(), credentials);
+            return new ServerConnection(source.address(), credentials);
         } catch (OperatorException e) {
             if (source.password() != null && String.valueOf(e.getMessage()).contains("without any password")) {
-                return new RespClient(source.address(), credentials.of(null, null, source.isEncrypted()));
+                return new ServerConnection(source.address(), credentials.of(null, null, source.isEncrypted()));
             }
             throw e;
         }
@@ -70,13 +70,13 @@ record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
     }
 
     /// The address of the asked server or, if it is a replica, of its master, so that the latest writes are not missed.
-    private static HostAndPort master(RespClient asked) {
+    private static HostAndPort master(ServerConnection asked) {
         var host = info(asked, "replication", "master_host");
         var port = info(asked, "replication", "master_port");
         return host == null || port == null ? asked.address() : AddressParser.parse(host + ":" + port);
     }
 
-    private static HostAndPort monitoredMaster(RespClient sentinel, SourceAddress source) {
+    private static HostAndPort monitoredMaster(ServerConnection sentinel, SourceAddress source) {
         var names = new ArrayList<String>();
         if (sentinel.call(List.of("SENTINEL", "MASTERS")) instanceof List<?> masters) {
             for (var master : masters) {
@@ -106,7 +106,7 @@ record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
     }
 
     /// A line of INFO; null if the server has no such line.
-    static @Nullable String info(RespClient asked, String section, String name) {
+    static @Nullable String info(ServerConnection asked, String section, String name) {
         return String.valueOf(asked.call(List.of("INFO", section)))
                 .lines()
                 .filter(line -> line.startsWith(name + ":"))

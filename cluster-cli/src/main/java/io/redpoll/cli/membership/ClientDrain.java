@@ -2,7 +2,7 @@ package io.redpoll.cli.membership;
 
 import io.redpoll.cli.activity.Counters;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Pause;
 import io.redpoll.proto.cluster.HostAndPort;
@@ -45,7 +45,7 @@ final class ClientDrain {
 
     /// The node's counts of MOVED and ASK replies, as text; empty if there are none, or if the node cannot be asked.
     private static List<String> redirects(HostAndPort address, Credentials credentials) {
-        try (var node = new RespClient(address, credentials)) {
+        try (var node = new ServerConnection(address, credentials)) {
             var errors = Counters.info(node, "errorstats");
             return Stream.of("errorstat_MOVED", "errorstat_ASK")
                     .filter(errors::containsKey)

@@ -5,8 +5,8 @@ import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.Sentinels;
 import io.redpoll.cli.connection.Credentials;
 import io.redpoll.cli.connection.Pipeline;
-import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.proto.cluster.HostAndPort;
@@ -85,8 +85,8 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
                 .map(HostAndPort::of)
                 .findFirst()
                 .orElseThrow(() -> new OperatorException("no master of the cluster is up"));
-        try (var source = new RespClient(from, credentials);
-                var target = new RespClient(to, credentials)) {
+        try (var source = new ServerConnection(from, credentials);
+                var target = new ServerConnection(to, credentials)) {
             var functions = source.callBytes(FUNCTIONS_TIMEOUT_MS, List.of(Pipeline.words("FUNCTION", "DUMP")));
             if (!(functions instanceof byte[] all)) {
                 throw new OperatorException("cannot read the functions of " + from.display() + ": " + functions);
@@ -161,7 +161,7 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
 
     /// Deletes the node's data, and waits until its sentinel is no longer needed. The node may be down.
     private @Nullable String reset(NodeEntry leaving) {
-        try (var resp = new RespClient(HostAndPort.of(leaving), credentials)) {
+        try (var resp = new ServerConnection(HostAndPort.of(leaving), credentials)) {
             var reply = resp.callBytes(RESET_TIMEOUT_MS, List.of(Pipeline.words("CLUSTER", "RESET")));
             return reply instanceof String refusal ? refusal : null;
         } catch (OperatorException down) {

@@ -4,8 +4,8 @@ import io.grpc.StatusRuntimeException;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.Sentinels;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Parallel;
 import io.redpoll.cli.terminal.Terminal;
@@ -88,7 +88,7 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
 
     private boolean knowsNoSentinels(HostAndPort address) {
         try (var resp =
-                new RespClient(address, credentials, (int) Math.min(Integer.MAX_VALUE, timeoutSeconds * 1000L))) {
+                new ServerConnection(address, credentials, (int) Math.min(Integer.MAX_VALUE, timeoutSeconds * 1000L))) {
             return Sentinels.knownBy(resp).isEmpty();
         }
     }

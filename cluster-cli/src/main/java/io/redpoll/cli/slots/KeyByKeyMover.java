@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Tasks;
 import io.redpoll.proto.cluster.HostAndPort;
@@ -47,7 +47,7 @@ final class KeyByKeyMover {
     }
 
     private boolean work(Queue<Step> left) {
-        Map<String, RespClient> clients = new HashMap<>();
+        Map<String, ServerConnection> clients = new HashMap<>();
         try {
             for (var step = left.poll(); step != null && !Thread.interrupted(); step = left.poll()) {
                 move(
@@ -60,15 +60,15 @@ final class KeyByKeyMover {
             left.clear();
             throw e;
         } finally {
-            clients.values().forEach(RespClient::close);
+            clients.values().forEach(ServerConnection::close);
         }
     }
 
-    private RespClient client(Map<String, RespClient> clients, String node) {
-        return clients.computeIfAbsent(node, id -> new RespClient(view.address(id), credentials));
+    private ServerConnection client(Map<String, ServerConnection> clients, String node) {
+        return clients.computeIfAbsent(node, id -> new ServerConnection(view.address(id), credentials));
     }
 
-    private void move(Step step, RespClient source, RespClient target) {
+    private void move(Step step, ServerConnection source, ServerConnection target) {
         var slot = Integer.toString(step.slot());
         var from = step.source().getMaster();
         var to = step.target().getMaster();
@@ -86,13 +86,13 @@ final class KeyByKeyMover {
         }
     }
 
-    private static @Nullable Object call(RespClient client, String... words) {
+    private static @Nullable Object call(ServerConnection client, String... words) {
         return client.callBytes(
                 2 * TIMEOUT_MS,
                 List.of(words).stream().map(word -> word.getBytes(UTF_8)).toList());
     }
 
-    private static List<byte[]> keys(RespClient source, String slot) {
+    private static List<byte[]> keys(ServerConnection source, String slot) {
         var keys = new ArrayList<byte[]>();
         if (call(source, "CLUSTER", "GETKEYSINSLOT", slot, Integer.toString(BATCH_KEYS)) instanceof List<?> found) {
             found.forEach(key -> keys.add((byte[]) key));

@@ -1,6 +1,6 @@
 package io.redpoll.cli.slots;
 
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.proto.cluster.SlotRanges;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 record Migration(
         String name, String slots, String target, String state, String message, long slotsLeft, long keysMoved) {
     /// The migrations that a master has begun, the latest first; none if it does not know the command.
-    static List<Migration> of(RespClient master) {
+    static List<Migration> of(ServerConnection master) {
         return master.call(List.of("CLUSTER", "GETSLOTMIGRATIONS")) instanceof List<?> all
                 ? all.stream().map(Migration::read).toList()
                 : List.of();

@@ -3,7 +3,7 @@ package io.redpoll.cli.slots;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.Sentinels;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.Approval;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
@@ -106,7 +106,7 @@ public final class MoveOptions {
     }
 
     private List<Migration> running(HostAndPort master) {
-        try (var client = new RespClient(master, options.credentials())) {
+        try (var client = new ServerConnection(master, options.credentials())) {
             return Migration.of(client).stream()
                     .filter(migration -> !migration.isOver())
                     .toList();

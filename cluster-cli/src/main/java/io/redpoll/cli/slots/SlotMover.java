@@ -2,7 +2,7 @@ package io.redpoll.cli.slots;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.Cleanup;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Tasks;
@@ -76,7 +76,7 @@ final class SlotMover {
 
     private synchronized void cancel() {
         for (var migration = begun.poll(); migration != null; migration = begun.poll()) {
-            try (var client = new RespClient(migration.source, credentials)) {
+            try (var client = new ServerConnection(migration.source, credentials)) {
                 client.call(List.of("CLUSTER", "MIGRATION", "CANCEL", "ID", migration.name));
             } catch (OperatorException silent) {
                 // The source does not answer. The next command that moves slots waits for its migrations.
@@ -86,7 +86,7 @@ final class SlotMover {
 
     private boolean move(ShardEntry source, Map<ShardEntry, BitSet> targets) throws InterruptedException {
         var address = view.address(source.getMaster());
-        try (var client = new RespClient(address, credentials)) {
+        try (var client = new ServerConnection(address, credentials)) {
             if (client.call(command(targets)) instanceof String reply && !reply.equals("OK")) {
                 throw failed(source, reply);
             }

@@ -3,8 +3,8 @@ package io.redpoll.cli.status;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.AddressParser;
-import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Terminal;
@@ -109,7 +109,7 @@ public final class CallCommand implements Callable<Integer> {
     }
 
     private @Nullable Object reply(HostAndPort node, List<String> command) {
-        try (var resp = new RespClient(node, options.credentials())) {
+        try (var resp = new ServerConnection(node, options.credentials())) {
             return resp.call(command);
         } catch (OperatorException e) {
             return "(error) " + e.getMessage();

@@ -5,8 +5,8 @@ import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.EmbeddedGroupCheck;
 import io.redpoll.cli.cluster.Sentinels;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
+import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
@@ -106,7 +106,7 @@ public final class Checkup {
                     .filter(node -> view.status(node.getId()) != null)
                     .toList();
             Parallel.ask(answering, node -> {
-                try (var resp = new RespClient(HostAndPort.of(node), credentials, timeoutMs)) {
+                try (var resp = new ServerConnection(HostAndPort.of(node), credentials, timeoutMs)) {
                     routes.put(node.getId(), routes(resp));
                     info.put(node.getId(), Counters.info(resp, NodeAlerts.SECTIONS));
                 } catch (NoAnswerException e) {
@@ -121,7 +121,7 @@ public final class Checkup {
         }
 
         /// For each slot, the id of the master to which the node redirects clients; an empty text if there is none.
-        private static List<String> routes(RespClient resp) {
+        private static List<String> routes(ServerConnection resp) {
             var owners = new ArrayList<>(Collections.nCopies(HashSlot.COUNT, ""));
             var reply = resp.call(List.of("CLUSTER", "SLOTS"));
             if (reply instanceof String error) {

@@ -8,7 +8,6 @@ import io.redpoll.node.session.DiscardingConnection;
 import io.redpoll.node.session.Session;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Keyspace;
-import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -127,29 +126,6 @@ public final class InternalClient implements AutoCloseable {
         text.clear();
         requests.shrink();
         return session.reply();
-    }
-
-    /// The first error among replies; empty if there is none.
-    public static String firstError(RespWriter replies) {
-        return firstError(replies, _ -> false);
-    }
-
-    /// Like [#firstError(RespWriter)], without the errors that the caller expects.
-    public static String firstError(RespWriter replies, Predicate<String> isExpected) {
-        var text = new Slice().point(replies.address(), replies.size());
-        for (int at = 0; at < text.length(); ) {
-            int end = at;
-            while (text.at(end) != '\r') {
-                end++;
-            }
-            var line = new Slice().point(text.address() + at + 1, end - at - 1);
-            if (text.at(at) == '-' && !isExpected.test(line.toString())) {
-                return line.toString();
-            }
-            boolean isBulk = text.at(at) == '$' && line.toLong() >= 0;
-            at = end + 2 + (isBulk ? (int) line.toLong() + 2 : 0);
-        }
-        return "";
     }
 
     /// Refuses commands of another node that could close this session, keep memory, or never end.

@@ -11,6 +11,7 @@ import io.redpoll.node.memory.SwappablePages;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.error.ErrorText;
+import io.redpoll.proto.resp.ReplyReader;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 
@@ -77,7 +78,7 @@ final class Populate {
 
     /// Stops at the first error, except for keys that belong to another node.
     private static void runBatch(InternalClient client, int database) throws InterruptedException {
-        var error = InternalClient.firstError(
+        var error = ReplyReader.firstError(
                 client.ask(database), text -> text.startsWith("MOVED ") || text.startsWith("ASK "));
         if (!error.isEmpty()) {
             throw new CommandException(error);

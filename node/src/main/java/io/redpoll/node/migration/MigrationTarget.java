@@ -5,15 +5,11 @@ import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.net.HostLookups;
 import io.redpoll.platform.net.OutgoingSocket;
 import io.redpoll.proto.cluster.HostAndPort;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.EOFException;
+import io.redpoll.proto.resp.CommandEncoder;
+import io.redpoll.proto.resp.RespClient;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -36,27 +32,23 @@ final class MigrationTarget implements AutoCloseable {
 
     private static final int LINE_BYTES_MAX = 4096;
     private static final int PART_BYTES = 1 << 20;
+    private static final RespClient.Buffers BUFFERS = new RespClient.Buffers(8 << 10, 64 << 10);
 
     /// The connection below TLS, if there is TLS.
     private final Socket plain;
 
-    private final OutgoingSocket.Streams streams;
-    private final InputStream in;
-    private final OutputStream out;
+    private final RespClient client;
     private final ScheduledExecutorService timer;
     private long timeoutMs;
     private int database = NONE;
     private boolean reading;
     private volatile long usedAtNs;
 
-    private MigrationTarget(
-            Socket plain, OutgoingSocket.Streams streams, long timeoutMs, ScheduledExecutorService timer) {
+    private MigrationTarget(Socket plain, RespClient client, long timeoutMs, ScheduledExecutorService timer) {
         this.plain = plain;
-        this.streams = streams;
+        this.client = client;
         this.timeoutMs = timeoutMs;
         this.timer = timer;
-        this.in = new BufferedInputStream(streams.in());
-        this.out = new BufferedOutputStream(streams.out(), 1 << 16);
     }
 
     /// @param timer ends a write if the other server stops reading
@@ -65,15 +57,13 @@ final class MigrationTarget implements AutoCloseable {
         var socket = new OutgoingSocket();
         try {
             socket.limitReceiveBuffer();
-            socket.setTcpNoDelay(true);
             socket.setKeepAlive(true);
             socket.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
             socket.setOption(ExtendedSocketOptions.TCP_KEEPINTERVAL, KEEP_ALIVE_SECONDS);
             socket.setOption(ExtendedSocketOptions.TCP_KEEPCOUNT, KEEP_ALIVE_PROBES);
-            socket.setSoTimeout((int) timeoutMs);
-            socket.connect(
-                    HostLookups.STRANGERS.resolve(address.host(), address.port(), (int) timeoutMs), (int) timeoutMs);
-            return new MigrationTarget(socket, tls.toServer(socket, address.host(), address.port()), timeoutMs, timer);
+            var client =
+                    RespClient.connect(socket, HostLookups.STRANGERS, address, (int) timeoutMs, tls::toServer, BUFFERS);
+            return new MigrationTarget(socket, client, timeoutMs, timer);
         } catch (IOException e) {
             socket.close();
             throw e;
@@ -83,7 +73,7 @@ final class MigrationTarget implements AutoCloseable {
     /// Sets how long each step may take.
     void timeoutMs(long milliseconds) throws IOException {
         timeoutMs = milliseconds;
-        plain.setSoTimeout((int) milliseconds);
+        client.timeoutMs((int) milliseconds);
     }
 
     int database() {
@@ -112,8 +102,7 @@ final class MigrationTarget implements AutoCloseable {
         reading = false;
         var guard = guard();
         try {
-            out.write(head('*', words.size()));
-            write(words);
+            CommandEncoder.write(client.out(), words);
         } finally {
             guard.cancel(false);
         }
@@ -124,18 +113,19 @@ final class MigrationTarget implements AutoCloseable {
     /// @param word the large argument, encoded as a bulk string with its length prefix; the caller keeps ownership
     void send(List<byte[]> before, ByteBuf word, List<byte[]> behind) throws IOException {
         reading = false;
+        var out = client.out();
         int end = word.writerIndex();
         for (int at = word.readerIndex(), length; at < end; at += length) {
             length = Math.min(PART_BYTES, end - at);
             var guard = guard();
             try {
                 if (at == word.readerIndex()) {
-                    out.write(head('*', before.size() + 1 + behind.size()));
-                    write(before);
+                    CommandEncoder.writeLine(out, "*" + (before.size() + 1 + behind.size()));
+                    CommandEncoder.writeArguments(out, before);
                 }
                 word.getBytes(at, out, length);
                 if (at + length == end) {
-                    write(behind);
+                    CommandEncoder.writeArguments(out, behind);
                 }
             } finally {
                 guard.cancel(false);
@@ -147,43 +137,16 @@ final class MigrationTarget implements AutoCloseable {
         return timer.schedule(this::endOutput, timeoutMs, TimeUnit.MILLISECONDS);
     }
 
-    private void write(List<byte[]> words) throws IOException {
-        for (var word : words) {
-            out.write(head('$', word.length));
-            out.write(word);
-            out.write('\r');
-            out.write('\n');
-        }
-    }
-
-    private static byte[] head(char kind, int count) {
-        return (kind + Integer.toString(count) + "\r\n").getBytes(StandardCharsets.US_ASCII);
-    }
-
     /// The next reply, which is one line.
     String read() throws IOException {
         var guard = guard();
         try {
-            out.flush();
+            client.out().flush();
             reading = true;
-            return line();
+            return client.replies().readLine(LINE_BYTES_MAX);
         } finally {
             guard.cancel(false);
         }
-    }
-
-    private String line() throws IOException {
-        var line = new StringBuilder();
-        for (int next = in.read(); next != '\n'; next = in.read()) {
-            if (next < 0) {
-                throw new EOFException();
-            }
-            if (line.length() == LINE_BYTES_MAX) {
-                throw new IOException("the reply is too long for a single line");
-            }
-            line.append((char) next);
-        }
-        return line.toString().replace("\r", "");
     }
 
     /// Ends a write in progress, and lets all later ones fail.
@@ -213,11 +176,6 @@ final class MigrationTarget implements AutoCloseable {
 
     @Override
     public void close() {
-        try {
-            streams.close();
-        } catch (IOException e) {
-            // The connection is being discarded, so the error does not matter.
-            return;
-        }
+        client.close();
     }
 }

@@ -18,6 +18,7 @@ import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.platform.process.MemoryCeiling;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.error.ErrorText;
+import io.redpoll.proto.resp.ReplyReader;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.DeleteCopiesReply;
@@ -372,7 +373,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         private static String run(InternalClient writer) {
             try {
-                var error = InternalClient.firstError(writer.askWhile(DATABASE, Receiving::mayContinue));
+                var error = ReplyReader.firstError(writer.askWhile(DATABASE, Receiving::mayContinue));
                 return error.isEmpty() && Context.current().isCancelled() ? TRANSFER_ENDED : error;
             } catch (IllegalArgumentException malformed) {
                 return ErrorText.of(malformed);
@@ -384,7 +385,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         /// Keeps the replies only if there is an error among them.
         private static boolean mayContinue(RespWriter replies) {
-            if (!InternalClient.firstError(replies).isEmpty()) {
+            if (!ReplyReader.firstError(replies).isEmpty()) {
                 return false;
             }
             replies.clear();

@@ -6,6 +6,7 @@ import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.node.dispatch.InternalClients;
 import io.redpoll.node.dispatch.TooManyClientsException;
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.proto.resp.ReplyReader;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -93,6 +94,6 @@ public final class StaleKeyCleaner {
     }
 
     private static boolean tryUnlink(InternalClient client) throws InterruptedException {
-        return InternalClient.firstError(client.ask(DATABASE)).isEmpty();
+        return ReplyReader.firstError(client.ask(DATABASE)).isEmpty();
     }
 }

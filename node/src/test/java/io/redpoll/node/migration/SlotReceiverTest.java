@@ -10,14 +10,11 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
-import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
-import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.node.server.StallingDisk;
 import io.redpoll.platform.process.MemoryCeiling;
 import io.redpoll.proto.peer.PeerChannels;
-import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.DeleteCopiesRequest;
 import io.redpoll.proto.rpc.SlotData;
 import io.redpoll.proto.rpc.SlotReceiverGrpc;
@@ -41,22 +38,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SlotReceiverTest {
     /// The slot of `{k}`.
     private static final int SLOT = 7629;
-
-    @Test
-    void firstErrorAmongRepliesIsFound() {
-        var replies = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
-        assertEquals("", InternalClient.firstError(replies));
-        replies.ok();
-        replies.bulk("-1\r\n-2");
-        replies.nil();
-        replies.array(2);
-        replies.integer(-5);
-        replies.bulk("");
-        assertEquals("", InternalClient.firstError(replies));
-        replies.error("OOM command not allowed");
-        replies.error("ERR another");
-        assertEquals("OOM command not allowed", InternalClient.firstError(replies));
-    }
 
     /// The source deletes its copy of the keys after the last confirmation.
     @ParameterizedTest

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
-import io.redpoll.platform.bytes.LosslessUtf8;
 import io.redpoll.proto.peer.PeerErrors.LoginException;
 import io.redpoll.proto.peer.PeerErrors.OtherServerException;
+import io.redpoll.proto.resp.CommandEncoder;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -46,15 +46,7 @@ final class UpgradeHandshake extends ByteToMessageDecoder {
         var login = currentLogin.get();
         awaitsAuthReply = !login.password().isEmpty();
         if (awaitsAuthReply) {
-            var words = login.user().isEmpty()
-                    ? List.of("AUTH", login.password())
-                    : List.of("AUTH", login.user(), login.password());
-            requests.writeCharSequence("*" + words.size() + "\r\n", UTF_8);
-            for (var word : words) {
-                var bytes = LosslessUtf8.encode(word);
-                requests.writeCharSequence("$" + bytes.length + "\r\n", UTF_8);
-                requests.writeBytes(bytes).writeCharSequence("\r\n", UTF_8);
-            }
+            requests.writeBytes(CommandEncoder.encode(CommandEncoder.auth(login.user(), login.password())));
         }
         requests.writeCharSequence(request, UTF_8);
         context.writeAndFlush(requests);

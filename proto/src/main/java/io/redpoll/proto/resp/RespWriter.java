@@ -2,6 +2,7 @@ package io.redpoll.proto.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufInputStream;
 import io.redpoll.platform.bytes.BufferTooLongException;
 import io.redpoll.platform.bytes.Doubles;
 import io.redpoll.platform.bytes.GrowingBuffers;
@@ -9,6 +10,7 @@ import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Numbers;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.process.MemoryCeiling;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -107,6 +109,11 @@ public final class RespWriter {
     /// Address of the bytes that were written since the last [#take()]; valid until the next write.
     public long address() {
         return base;
+    }
+
+    /// The bytes that were written since the last [#take()], without a copy; valid until the next write.
+    InputStream written() {
+        return buffer == null ? InputStream.nullInputStream() : new ByteBufInputStream(buffer.slice(0, size()));
     }
 
     /// Removes everything after the first `size` bytes. Does nothing if there are fewer, as after [#take()].

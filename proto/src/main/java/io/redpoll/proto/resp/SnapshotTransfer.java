@@ -6,6 +6,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.ProtocolException;
 import java.util.Arrays;
 
 /// Receives an RDB file as a master sends it to a replica.
@@ -28,21 +29,17 @@ public final class SnapshotTransfer {
     ///
     /// @throws IOException if it is too long for a line of a master
     public static String line(InputStream in) throws IOException {
-        var line = new StringBuilder();
-        while (true) {
-            int next = in.read();
-            if (next < 0) {
-                throw new EOFException("the master closed the connection");
-            }
-            if (next == '\n' && !line.isEmpty()) {
-                return line.toString();
-            }
-            if (next != '\r' && next != '\n') {
-                line.append((char) next);
-            }
-            if (line.length() > LINE_BYTES_MAX) {
-                throw new IOException("the master does not speak the replication protocol");
-            }
+        var replies = new ReplyReader(in);
+        try {
+            String line;
+            do {
+                line = replies.readLine(LINE_BYTES_MAX + 1); // with its carriage return
+            } while (line.isEmpty());
+            return line;
+        } catch (EOFException e) {
+            throw new EOFException("the master closed the connection");
+        } catch (ProtocolException e) {
+            throw new IOException("the master does not speak the replication protocol");
         }
     }
 

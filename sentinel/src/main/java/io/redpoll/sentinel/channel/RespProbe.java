@@ -12,6 +12,8 @@ import io.redpoll.platform.net.HandshakeLimit;
 import io.redpoll.platform.net.HostLookups;
 import io.redpoll.platform.net.JdkSslHandler;
 import io.redpoll.platform.net.KeyUpdateLimit;
+import io.redpoll.proto.resp.CommandEncoder;
+import io.redpoll.proto.resp.ReplyDecoder;
 import io.redpoll.sentinel.state.Directives;
 import java.net.InetAddress;
 import java.util.List;
@@ -155,10 +157,7 @@ final class RespProbe implements Probe {
             channel = connecting.channel();
             if (!password.isEmpty()) {
                 isAuthenticating = true;
-                send(
-                        user.isEmpty()
-                                ? RespClient.encoded("AUTH", password)
-                                : RespClient.encoded("AUTH", user, password));
+                send(CommandEncoder.encode(CommandEncoder.auth(user, password)));
             }
             send(question.get());
         }

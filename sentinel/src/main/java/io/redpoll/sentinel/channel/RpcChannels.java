@@ -19,6 +19,7 @@ import io.redpoll.platform.net.HostLookups;
 import io.redpoll.platform.net.SocketBuffers;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerLogin;
+import io.redpoll.proto.resp.CommandEncoder;
 import io.redpoll.proto.rpc.ControlGrpc;
 import io.redpoll.proto.rpc.GroupReply;
 import io.redpoll.proto.rpc.GroupRequest;
@@ -383,7 +384,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     @Override
     public Probe ping(NodeEntry node, Supplier<Directives> directives, Probe.Listener<String> listener) {
-        var ping = RespClient.encoded("PING");
+        var ping = CommandEncoder.encode("PING");
         return probe(node, directives, listener, () -> ping, () -> StateLimits.TEXT_LENGTH_MAX);
     }
 
@@ -393,7 +394,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
                 node,
                 () -> shard.get().directives(),
                 listener,
-                () -> RespClient.encoded(commandName(shard.get().name(), "INFO"), "replication"),
+                () -> CommandEncoder.encode(commandName(shard.get().name(), "INFO"), "replication"),
                 () -> Probes.infoBytesMax(node, shard.get()));
     }
 

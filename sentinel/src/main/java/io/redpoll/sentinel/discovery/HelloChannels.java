@@ -3,8 +3,8 @@ package io.redpoll.sentinel.discovery;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.rpc.NodeEntry;
-import io.redpoll.sentinel.channel.RespClient;
 import io.redpoll.sentinel.channel.RpcChannels;
+import io.redpoll.sentinel.channel.ThrottledClient;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.Peer;
@@ -105,7 +105,7 @@ final class HelloChannels implements AutoCloseable {
 
     @FunctionalInterface
     private interface Conversation {
-        void run(RespClient client) throws IOException, InterruptedException;
+        void run(ThrottledClient client) throws IOException, InterruptedException;
     }
 
     /// The two connections to one node.
@@ -128,7 +128,7 @@ final class HelloChannels implements AutoCloseable {
         private void repeat(Conversation conversation) {
             try {
                 while (true) {
-                    try (var client = new RespClient(node.host(), node.port(), tls, SILENCE_MS_MAX)
+                    try (var client = new ThrottledClient(node.host(), node.port(), tls, SILENCE_MS_MAX)
                             .authenticate(node.user(), node.password())) {
                         // A master in strict mode holds its replies while it lacks replicas.
                         client.ask("CLIENT", "STRICT", "off");
@@ -143,7 +143,7 @@ final class HelloChannels implements AutoCloseable {
             }
         }
 
-        private void subscribe(RespClient client) throws IOException {
+        private void subscribe(ThrottledClient client) throws IOException {
             check(client.ask(node.subscribe(), SentinelHello.CHANNEL));
             while (!Thread.currentThread().isInterrupted()) {
                 var message = client.next();
@@ -155,7 +155,7 @@ final class HelloChannels implements AutoCloseable {
             }
         }
 
-        private void publish(RespClient client) throws IOException, InterruptedException {
+        private void publish(ThrottledClient client) throws IOException, InterruptedException {
             while (true) {
                 for (var master : masters) {
                     var shard = group.state().shard(master);

@@ -14,6 +14,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.redpoll.node.config.ConfigSources;
 import io.redpoll.node.config.TlsConfig;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.resp.CommandEncoder;
 import io.redpoll.sentinel.state.Directives;
 import io.redpoll.testing.Rotates;
 import io.redpoll.testing.TestAuthority;
@@ -58,7 +59,7 @@ class RespProbeTest {
                         @Override
                         public void onDisconnect(boolean refused) {}
                     },
-                    () -> RespClient.encoded("PING"),
+                    () -> CommandEncoder.encode("PING"),
                     () -> 100);
             probe.ask();
             assertEquals("-NOAUTH", replies.poll(30, TimeUnit.SECONDS));
@@ -122,7 +123,7 @@ class RespProbeTest {
                                     outcome.complete("broken");
                                 }
                             },
-                            () -> RespClient.encoded("PING"),
+                            () -> CommandEncoder.encode("PING"),
                             () -> 100)
                     .ask();
             assertEquals("broken", outcome.get(30, TimeUnit.SECONDS));
@@ -177,7 +178,7 @@ class RespProbeTest {
                                     broken.complete(refused);
                                 }
                             },
-                            () -> RespClient.encoded("PING"),
+                            () -> CommandEncoder.encode("PING"),
                             () -> 100)
                     .ask();
             assertFalse(broken.get(30, TimeUnit.SECONDS));

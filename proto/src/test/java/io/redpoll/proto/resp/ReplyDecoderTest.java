@@ -1,4 +1,4 @@
-package io.redpoll.sentinel.channel;
+package io.redpoll.proto.resp;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -5,25 +5,26 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.proto.resp.ReplyReader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-class BoundedReplyTest {
-    private static BoundedReply reader(String lines, int bytesMax) {
-        return new BoundedReply(
-                new ByteArrayInputStream(lines.replace("|", "\r\n").getBytes(UTF_8)), bytesMax);
+class ReplyTextTest {
+    private static ReplyReader reader(String lines) {
+        return new ReplyReader(
+                new ByteArrayInputStream(lines.replace("|", "\r\n").getBytes(UTF_8)));
     }
 
     @Test
     void aReplyLooksAsInRedisCli() throws IOException {
-        var reader = reader("*4|$2|ä|*2|:1|$-1|*0|-ERR no|", 1000);
+        var reader = reader("*4|$2|ä|*2|:1|$-1|*0|-ERR no|");
         assertEquals("""
                 1) "ä"
                 2) 1) (integer) 1
                    2) (nil)
                 3) (empty array)
-                4) (error) ERR no""", BoundedReply.text(reader.read()));
+                4) (error) ERR no""", ReplyText.of(reader.readAtMost(1000)));
         assertFalse(reader.isCut());
     }
 
@@ -32,17 +33,17 @@ class BoundedReplyTest {
         for (var reply : new String[] {
             "$4000000000|" + "x".repeat(1000), "*4000000000|" + "$0||".repeat(1000), "*1|".repeat(1000)
         }) {
-            var reader = reader(reply, 900);
-            assertTrue(BoundedReply.text(reader.read()).length() <= 900);
+            var reader = reader(reply);
+            assertTrue(ReplyText.of(reader.readAtMost(900)).length() <= 900);
             assertTrue(reader.isCut());
         }
     }
 
     @Test
     void theLineAfterALongOneIsComplete() throws IOException {
-        var reader = reader("+" + "x".repeat(100) + "|+next|", 10);
-        assertEquals("x".repeat(9), BoundedReply.text(reader.read()));
+        var reader = reader("+" + "x".repeat(100) + "|+next|");
+        assertEquals("x".repeat(9), ReplyText.of(reader.readAtMost(10)));
         assertTrue(reader.isCut());
-        assertEquals("next", BoundedReply.text(reader.read()));
+        assertEquals("next", ReplyText.of(reader.readAtMost(10)));
     }
 }

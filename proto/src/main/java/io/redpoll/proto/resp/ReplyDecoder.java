@@ -1,4 +1,4 @@
-package io.redpoll.sentinel.channel;
+package io.redpoll.proto.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -10,11 +10,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.IntSupplier;
 
-/// Splits the data from a node into replies. A reply is the content of a bulk string, or a line with its type
-/// character. Arrays are not expected.
+/// Splits the data from a node into replies, on an event loop. A reply is the content of a bulk string, or a line
+/// with its type character. Arrays are not expected. Unlike [ReplyReader], it keeps an incomplete reply outside
+/// the heap.
 ///
 /// All input is consumed at once. Otherwise an incomplete reply would keep the buffer of a whole burst.
-final class ReplyDecoder extends ByteToMessageDecoder {
+public final class ReplyDecoder extends ByteToMessageDecoder {
     /// Enough for the INFO of a master with hundreds of replicas.
     private static final int BYTES_MAX = 64 << 10;
 
@@ -38,12 +39,12 @@ final class ReplyDecoder extends ByteToMessageDecoder {
     private long expected;
 
     /// @param keptBytesMax returns the length to which a reply is cut, after its last complete line if it has one
-    ReplyDecoder(IntSupplier keptBytesMax) {
+    public ReplyDecoder(IntSupplier keptBytesMax) {
         this.keptBytesMax = keptBytesMax;
     }
 
     /// Called for each request. Any other reply is an error, so that a server cannot keep the event loop busy.
-    void expect() {
+    public void expect() {
         expected++;
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.resp.CommandEncoder;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetAddress;
@@ -14,13 +15,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-class RespClientTest {
+class ThrottledClientTest {
     /// A server can stop within an array, on two connections for each node.
     @Test
     void elementsOfAnArrayShareOneLimit() throws IOException {
         try (var tls = new TlsContext();
                 var server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
-                var client = new RespClient("127.0.0.1", server.getLocalPort(), tls, 30_000);
+                var client = new ThrottledClient("127.0.0.1", server.getLocalPort(), tls, 30_000);
                 var connection = server.accept()) {
             var text = "x".repeat(3_000);
             var reply = "*4\r\n$3000\r\n%s\r\n$3000\r\n%s\r\n+%s\r\n:1\r\n".formatted(text, text, text);
@@ -37,9 +38,9 @@ class RespClientTest {
         try (var tls = new TlsContext();
                 var server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
             for (int i = 0; i < 200; i++) {
-                try (var client = new RespClient("127.0.0.1", server.getLocalPort(), tls, 30_000);
+                try (var client = new ThrottledClient("127.0.0.1", server.getLocalPort(), tls, 30_000);
                         var connection = server.accept()) {
-                    connection.getOutputStream().write(RespClient.encoded("x".repeat(8_000)));
+                    connection.getOutputStream().write(CommandEncoder.encode("x".repeat(8_000)));
                     client.next();
                 }
             }
@@ -53,9 +54,9 @@ class RespClientTest {
     void interruptEndsTheReadingAlthoughThereIsData() throws IOException {
         try (var tls = new TlsContext();
                 var server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
-                var client = new RespClient("127.0.0.1", server.getLocalPort(), tls, 30_000);
+                var client = new ThrottledClient("127.0.0.1", server.getLocalPort(), tls, 30_000);
                 var connection = server.accept()) {
-            connection.getOutputStream().write(RespClient.encoded("x".repeat(20_000)));
+            connection.getOutputStream().write(CommandEncoder.encode("x".repeat(20_000)));
             Thread.currentThread().interrupt();
             try {
                 assertThrows(InterruptedIOException.class, client::next);

@@ -1,0 +1,278 @@
+package io.redpoll.cli.connection;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.netty.handler.ssl.JdkSslContext;
+import io.redpoll.cli.terminal.NoAnswerException;
+import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.cluster.HostAndPort;
+import io.redpoll.proto.resp.CommandEncoder;
+import io.redpoll.proto.resp.ReplyReader.Status;
+import io.redpoll.proto.resp.RespClient;
+import java.io.BufferedOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// A [RespClient] that logs in to a node or a sentinel, and reports each failure as a [NoAnswerException].
+public final class ServerConnection implements AutoCloseable {
+    private static final int TIMEOUT_MS = 5_000;
+    private static final RespClient.Buffers BUFFERS = new RespClient.Buffers(8 << 10, 8 << 10);
+
+    /// The timeout for a reply grows by a second for each 10 MiB that were sent.
+    private static final int BYTES_PER_SECOND_MIN = 10 << 20;
+
+    private final HostAndPort address;
+    private final RespClient client;
+    private int timeoutMs;
+
+    /// After a failure, the next reply might belong to an earlier command.
+    private boolean isBroken;
+
+    /// @throws NoAnswerException if there is no answer
+    /// @throws OperatorException if the password is refused
+    public ServerConnection(HostAndPort address, Credentials credentials) {
+        this(address, credentials, TIMEOUT_MS);
+    }
+
+    /// @param timeoutMs the timeout for connecting and for each reply
+    public ServerConnection(HostAndPort address, Credentials credentials, int timeoutMs) {
+        this.address = address;
+        this.timeoutMs = timeoutMs;
+        var tls = credentials.tls();
+        try {
+            client = connect(address, tls, timeoutMs);
+        } catch (IOException | IllegalArgumentException e) {
+            throw unreachable(e);
+        }
+        try {
+            login(credentials.user(), credentials.password());
+        } catch (OperatorException e) {
+            client.close();
+            throw e;
+        }
+    }
+
+    private static RespClient connect(HostAndPort address, @Nullable JdkSslContext tls, int timeoutMs)
+            throws IOException {
+        var socket = connectToAny(address, timeoutMs);
+        if (tls != null) {
+            socket = tls.context().getSocketFactory().createSocket(socket, address.host(), address.port(), true);
+        }
+        return new RespClient(socket, socket.getInputStream(), socket.getOutputStream(), BUFFERS);
+    }
+
+    /// Tries all IP addresses of the host, in random order.
+    private static Socket connectToAny(HostAndPort address, int timeoutMs) throws IOException {
+        var candidates = Arrays.asList(InetAddress.getAllByName(address.host()));
+        Collections.shuffle(candidates);
+        var failures = new ArrayList<IOException>();
+        for (var candidate : candidates) {
+            var target = new InetSocketAddress(candidate, address.port());
+            var socket = new Socket();
+            try {
+                socket.setReuseAddress(true);
+                socket.setKeepAlive(true);
+                socket.setTcpNoDelay(true);
+                socket.setSoLinger(true, 0);
+                socket.setSoTimeout(timeoutMs);
+                socket.connect(target, timeoutMs);
+                return socket;
+            } catch (IOException e) {
+                socket.close();
+                failures.add(e);
+            }
+        }
+        throw failures.getFirst();
+    }
+
+    private void login(@Nullable String user, @Nullable String password) {
+        if (password != null) {
+            send(encoded(user == null ? List.of("AUTH", password) : List.of("AUTH", user, password)));
+            requireReplies(1, (error, _) -> {
+                throw new OperatorException(address.display() + ": " + error);
+            });
+        }
+    }
+
+    /// Sends a command and waits for its reply.
+    ///
+    /// @return a `String`, a `Long`, a list of replies, or null for nil; an error reply is returned as text that
+    ///     begins with `(error)`, as in redis-cli
+    @Nullable
+    public Object call(List<String> words) {
+        send(encoded(words));
+        return replies(1).getFirst();
+    }
+
+    /// Like [#call(List)], but arguments and replies may be binary: each string of the reply is a `byte[]`.
+    ///
+    /// @param timeoutMs the timeout for the reply
+    @Nullable
+    public Object callBytes(int timeoutMs, List<byte[]> words) {
+        applyTimeout(timeoutMs);
+        send(words.toArray(byte[][]::new));
+        return converted(read(1).getFirst(), bytes -> bytes);
+    }
+
+    /// Sends a command without waiting for its reply, which [#replies(int)] returns.
+    public void send(byte[]... words) {
+        try {
+            CommandEncoder.write(client.out(), Arrays.asList(words));
+        } catch (IOException e) {
+            throw unreachable(e);
+        }
+    }
+
+    /// Writes an argument of a command.
+    public interface Word {
+        void write(OutputStream out) throws IOException;
+    }
+
+    /// Like [#send(byte[]...)], with a large argument that is never in memory as a whole.
+    ///
+    /// @param bytes size of the large argument
+    public void send(List<byte[]> before, long bytes, Word large, List<byte[]> behind) {
+        applyTimeout(timeoutMs + (int) (bytes / (BYTES_PER_SECOND_MIN / 1000)));
+        try {
+            var out = new BufferedOutputStream(client.out(), 1 << 16);
+            CommandEncoder.writeLine(out, "*" + (before.size() + 1 + behind.size()));
+            CommandEncoder.writeArguments(out, before);
+            CommandEncoder.writeLine(out, "$" + bytes);
+            large.write(out);
+            CommandEncoder.writeLine(out, "");
+            CommandEncoder.writeArguments(out, behind);
+            out.flush();
+        } catch (IOException e) {
+            throw unreachable(e);
+        }
+    }
+
+    /// Reads the next `count` replies, each in the format of [#call(List)].
+    public List<@Nullable Object> replies(int count) {
+        var replies = read(count);
+        replies.replaceAll(reply -> converted(reply, bytes -> new String(bytes, UTF_8)));
+        return replies;
+    }
+
+    /// Reads the next `count` replies, and checks only whether they are errors.
+    ///
+    /// @param refused called with the zero-based index and the text of each error
+    void requireReplies(int count, ObjIntConsumer<String> refused) {
+        var replies = read(count);
+        for (int i = 0; i < count; i++) {
+            if (replies.get(i) instanceof Status status && status.isError()) {
+                refused.accept(new String(status.bytes(), UTF_8), i);
+            }
+        }
+    }
+
+    /// Sends all buffered commands, then reads replies.
+    private List<@Nullable Object> read(int count) {
+        try {
+            client.out().flush();
+            var replies = new ArrayList<@Nullable Object>();
+            while (replies.size() < count) {
+                if (isBroken) {
+                    throw new IOException("attempting to read from a broken connection.");
+                }
+                replies.add(client.replies().readWhole());
+            }
+            return replies;
+        } catch (IOException e) {
+            throw unreachable(e);
+        }
+    }
+
+    /// Sends a command whose reply is a stream of data or may be huge, and returns the client for reading it.
+    ///
+    /// Closing this connection closes the client.
+    public RespClient handOver(List<String> words) {
+        return handOver(encoded(words));
+    }
+
+    /// Like [#handOver(List)], but the arguments may be binary.
+    public RespClient handOver(byte[]... words) {
+        send(words);
+        read(0);
+        return client;
+    }
+
+    /// Sets the timeout for replies; initially 5 seconds.
+    void timeoutMs(int ms) {
+        timeoutMs = ms;
+        applyTimeout(ms);
+    }
+
+    private void applyTimeout(int ms) {
+        try {
+            client.timeoutMs(ms);
+        } catch (IOException e) {
+            throw unreachable(e);
+        }
+    }
+
+    public HostAndPort address() {
+        return address;
+    }
+
+    /// The value of a directive; null if the server has no such directive.
+    @Nullable
+    public String config(String directive) {
+        if (call(List.of("CONFIG", "GET", directive)) instanceof List<?> pair
+                && pair.size() == 2
+                && pair.get(1) instanceof String value) {
+            return value;
+        }
+        return null;
+    }
+
+    private static byte[][] encoded(List<String> words) {
+        return words.stream().map(word -> word.getBytes(UTF_8)).toArray(byte[][]::new);
+    }
+
+    /// @param strings converts each simple string and bulk string
+    private static @Nullable Object converted(@Nullable Object reply, Function<byte[], Object> strings) {
+        return switch (reply) {
+            case Status status when status.isError() -> "(error) " + new String(status.bytes(), UTF_8);
+            case Status status -> strings.apply(status.bytes());
+            case byte[] bytes -> strings.apply(bytes);
+            case List<?> list -> {
+                var elements = new ArrayList<@Nullable Object>();
+                list.forEach(element -> elements.add(converted(element, strings)));
+                yield elements;
+            }
+            case null, default -> reply;
+        };
+    }
+
+    private NoAnswerException unreachable(Exception e) {
+        isBroken = true;
+        Throwable root = e;
+        while (root.getCause() != null || root.getSuppressed().length > 0) {
+            root = root.getCause() != null ? root.getCause() : root.getSuppressed()[0];
+        }
+        var reason = e instanceof EOFException ? "unexpected end of stream." : String.valueOf(root.getMessage());
+        return new NoAnswerException(address.display() + " does not answer: " + reason.toLowerCase(Locale.ROOT));
+    }
+
+    @Override
+    public void close() {
+        try (client) {
+            client.out().flush();
+        } catch (IOException e) {
+            // No caller waits for the replies to these commands.
+        }
+    }
+}

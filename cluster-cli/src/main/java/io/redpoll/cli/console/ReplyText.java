@@ -1,0 +1,57 @@
+package io.redpoll.cli.console;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.redpoll.cli.activity.KeyName;
+import io.redpoll.proto.resp.ReplyReader;
+import io.redpoll.proto.resp.ReplyReader.Status;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Shows the replies of a [ReplyReader] to a user.
+final class ReplyText {
+    private ReplyText() {}
+
+    /// A simple string or an error, with escapes for bytes that are not printable.
+    static String shown(Status status) {
+        return KeyName.shown(status.bytes());
+    }
+
+    /// A reply as redis-cli shows it. Text with several lines, such as that of INFO, is shown without quotes.
+    static String of(@Nullable Object reply) {
+        if (reply instanceof byte[] bytes) {
+            var lines = new String(bytes, US_ASCII);
+            if (lines.contains("\n") && lines.chars().allMatch(c -> c == '\r' || c == '\n' || (c >= ' ' && c < 0x7f))) {
+                return lines.replace("\r\n", "\n").stripTrailing();
+            }
+        }
+        return of(reply, "");
+    }
+
+    private static String of(@Nullable Object reply, String indent) {
+        return switch (reply) {
+            case null -> "(nil)";
+            case Status status -> (status.isError() ? "(error) " : "") + shown(status);
+            case byte[] bytes -> quoted(bytes);
+            case List<?> elements when elements.isEmpty() -> "(empty array)";
+            case List<?> elements -> {
+                int width = Integer.toString(elements.size()).length();
+                var lines = new ArrayList<String>();
+                for (var element : elements) {
+                    var number = Integer.toString(lines.size() + 1);
+                    lines.add(" ".repeat(width - number.length()) + number + ") "
+                            + of(element, indent + " ".repeat(width + 2)));
+                }
+                yield String.join("\n" + indent, lines);
+            }
+            default -> "(integer) " + reply;
+        };
+    }
+
+    /// Unlike redis-cli, this keeps letters that are not ASCII.
+    private static String quoted(byte[] bytes) {
+        var shown = KeyName.shown(bytes);
+        return shown.contains("\"") || shown.contains("\\") ? KeyName.quoted(bytes) : "\"" + shown + "\"";
+    }
+}

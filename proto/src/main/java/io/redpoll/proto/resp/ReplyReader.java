@@ -1,0 +1,231 @@
+package io.redpoll.proto.resp;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.ProtocolException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// Reads RESP2 replies within limits that the caller sets, so that the server does not decide how much memory they
+/// take.
+///
+/// It reads no byte beyond a reply, so other data may follow on the stream. The methods throw [EOFException] at
+/// the end of the stream, and [ProtocolException] if a reply is not valid. Used by one thread; it blocks. An event
+/// loop uses [ReplyDecoder].
+public final class ReplyReader {
+    private static final int DEPTH_MAX = 16;
+
+    /// Far more than the replies of commands have, and little enough for the stack.
+    private static final int WHOLE_DEPTH_MAX = 1_000;
+
+    /// What an element counts besides its bytes, so that the number of empty elements is limited too.
+    private static final int ELEMENT_BYTES = 32;
+
+    /// A simple string or an error.
+    ///
+    /// @param text without the type character; one character for each byte
+    public record Status(String text, boolean isError) {
+        public byte[] bytes() {
+            return text.getBytes(ISO_8859_1);
+        }
+    }
+
+    /// What happens to a line that is too long.
+    private enum Overflow {
+        CUT,
+        FAIL
+    }
+
+    private final InputStream in;
+
+    /// The beginning of the current line, which survives a timeout.
+    private final StringBuilder line = new StringBuilder();
+
+    private long bytesLeft;
+    private boolean isCut;
+
+    /// @param in should be buffered, because lines are read byte by byte
+    public ReplyReader(InputStream in) {
+        this.in = in;
+    }
+
+    /// Reads the beginning of a reply of any size: a [Status], a `Long`, a `byte[]`, a list of replies, or null.
+    ///
+    /// A [Status] may be read again after a timeout, and is always read to its end. If another reply
+    /// [was cut][#isCut()], the connection must be closed.
+    public @Nullable Object readAtMost(int bytesMax) throws IOException {
+        bytesLeft = bytesMax;
+        isCut = false;
+        return read(bytesMax, DEPTH_MAX);
+    }
+
+    /// Whether a part of the last reply is missing.
+    public boolean isCut() {
+        return isCut;
+    }
+
+    /// Like [#readAtMost(int)], for a trusted server: fails instead of cutting, and only at 2 GiB.
+    public @Nullable Object readWhole() throws IOException {
+        bytesLeft = Integer.MAX_VALUE;
+        isCut = false;
+        var reply = read(Integer.MAX_VALUE, WHOLE_DEPTH_MAX);
+        if (isCut) {
+            throw new ProtocolException("the reply is too large");
+        }
+        return reply;
+    }
+
+    private @Nullable Object read(int lineBytesMax, int depthLeft) throws IOException {
+        var head = line(lineBytesMax, Overflow.CUT);
+        bytesLeft -= ELEMENT_BYTES + head.length() - 1;
+        return switch (head.isEmpty() ? ' ' : head.charAt(0)) {
+            case '+', '-' -> new Status(head.substring(1), head.startsWith("-"));
+            case ':' -> number(head, Long.MAX_VALUE);
+            case '$' -> string(number(head, Long.MAX_VALUE));
+            case '*' -> list(number(head, Long.MAX_VALUE), lineBytesMax, depthLeft);
+            default -> throw new ProtocolException("the reply is not RESP2");
+        };
+    }
+
+    private byte @Nullable [] string(long length) throws IOException {
+        if (length < 0) {
+            return null;
+        }
+        var bytes = new byte[(int) Math.clamp(bytesLeft, 0, length)];
+        if (in.readNBytes(bytes, 0, bytes.length) < bytes.length) {
+            throw closed();
+        }
+        bytesLeft -= bytes.length;
+        if (bytes.length < length) {
+            isCut = true;
+        } else {
+            in.skipNBytes(2);
+        }
+        return bytes;
+    }
+
+    private @Nullable List<@Nullable Object> list(long count, int lineBytesMax, int depthLeft) throws IOException {
+        if (count < 0) {
+            return null;
+        }
+        var elements = new ArrayList<@Nullable Object>();
+        while (elements.size() < count && !isCut) {
+            if (bytesLeft <= 0 || depthLeft == 0) {
+                isCut = true;
+            } else {
+                elements.add(read(lineBytesMax, depthLeft - 1));
+            }
+        }
+        return elements;
+    }
+
+    /// Reads a reply as UTF-8 texts: one for each element of a flat array, or a single one. A text is the content
+    /// of a bulk string, or a line with its type character.
+    ///
+    /// @param bytesMax for all texts together; a text that does not fit is read as empty, so the connection stays
+    ///     usable
+    public List<String> readTexts(int elementsMax, int bytesMax) throws IOException {
+        var head = readLine(bytesMax + 1);
+        if (!head.startsWith("*")) {
+            return List.of(text(head, bytesMax));
+        }
+        var texts = new ArrayList<String>();
+        int leftBytes = bytesMax;
+        for (long count = number(head, elementsMax); count > 0; count--) {
+            texts.add(text(readLine(bytesMax + 1), leftBytes));
+            leftBytes -= texts.getLast().length();
+        }
+        return List.copyOf(texts);
+    }
+
+    private String text(String head, int bytesMax) throws IOException {
+        if (!head.startsWith("$")) {
+            return head.length() > bytesMax ? "" : utf8(head);
+        }
+        long length = number(head, Integer.MAX_VALUE);
+        if (length < 0) {
+            return "";
+        }
+        var bytes = in.readNBytes(length > bytesMax ? 0 : (int) length);
+        in.skipNBytes(length - bytes.length + 2);
+        return new String(bytes, UTF_8);
+    }
+
+    /// The first error among the replies that this process has written, even within an array; empty if there is
+    /// none.
+    public static String firstError(RespWriter replies) {
+        return firstError(replies, _ -> false);
+    }
+
+    /// Like [#firstError(RespWriter)], without the errors that the caller expects.
+    public static String firstError(RespWriter replies, Predicate<String> isExpected) {
+        var reader = new ReplyReader(replies.written());
+        try {
+            while (reader.in.available() > 0) {
+                var head = reader.readLine(Integer.MAX_VALUE);
+                if (head.startsWith("$")) {
+                    var _ = reader.text(head, 0);
+                } else if (head.startsWith("-") && !isExpected.test(utf8(head.substring(1)))) {
+                    return utf8(head.substring(1));
+                }
+            }
+            return "";
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /// Reads a reply that is one line, with its type character and one character for each byte.
+    ///
+    /// @param bytesMax the limit for all bytes before the line feed, including carriage returns
+    public String readLine(int bytesMax) throws IOException {
+        return line(bytesMax, Overflow.FAIL);
+    }
+
+    private String line(int bytesMax, Overflow overflow) throws IOException {
+        long count = 0;
+        for (int next = in.read(); next != '\n'; next = in.read()) {
+            if (next < 0) {
+                throw closed();
+            }
+            if (++count > bytesMax && overflow == Overflow.FAIL) {
+                throw new ProtocolException("the reply is too long for a single line");
+            }
+            if (next != '\r' && line.length() < bytesMax) {
+                line.append((char) next);
+            } else if (next != '\r') {
+                isCut = true;
+            }
+        }
+        var text = line.toString();
+        line.setLength(0);
+        return text;
+    }
+
+    private static long number(String head, long max) throws ProtocolException {
+        try {
+            long number = Long.parseLong(head, 1, head.length(), 10);
+            if (number <= max) {
+                return number;
+            }
+        } catch (NumberFormatException e) {
+            // Reported below.
+        }
+        throw new ProtocolException("a reply that begins with '" + head + "'");
+    }
+
+    private static String utf8(String line) {
+        return new String(line.getBytes(ISO_8859_1), UTF_8);
+    }
+
+    private static EOFException closed() {
+        return new EOFException("the node has closed the connection");
+    }
+}

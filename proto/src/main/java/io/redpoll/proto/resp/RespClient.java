@@ -1,0 +1,102 @@
+package io.redpoll.proto.resp;
+
+import io.redpoll.platform.net.HostLookups;
+import io.redpoll.platform.net.OutgoingSocket;
+import io.redpoll.proto.cluster.HostAndPort;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.Socket;
+
+/// A blocking connection to a server's port for clients. One thread reads; any thread may [#send] and close.
+public final class RespClient implements AutoCloseable {
+    /// Prepares a connected socket, for instance by starting TLS.
+    @FunctionalInterface
+    public interface Handshake {
+        OutgoingSocket.Streams run(OutgoingSocket connected, String host, int port) throws IOException;
+    }
+
+    /// The sizes of a connection's buffers on the heap.
+    ///
+    /// @param outputBytes 0 if only [#send] is used, which needs no buffer
+    public record Buffers(int inputBytes, int outputBytes) {}
+
+    private final Socket socket;
+    private final InputStream in;
+    private final OutputStream out;
+    private final ReplyReader replies;
+
+    /// A client on streams that are connected already.
+    ///
+    /// @param socket gets the timeouts, and is closed with the client
+    public RespClient(Socket socket, InputStream in, OutputStream out, Buffers buffers) {
+        this.socket = socket;
+        this.in = new BufferedInputStream(in, buffers.inputBytes);
+        this.out = buffers.outputBytes == 0 ? out : new BufferedOutputStream(out, buffers.outputBytes);
+        this.replies = new ReplyReader(this.in);
+    }
+
+    /// Connects a socket, and closes it if that fails. Another thread can close it to cancel the attempt.
+    ///
+    /// @param timeoutMs the timeout for the lookup, for connecting, and for each read
+    public static RespClient connect(
+            OutgoingSocket socket,
+            HostLookups lookups,
+            HostAndPort server,
+            int timeoutMs,
+            Handshake handshake,
+            Buffers buffers)
+            throws IOException {
+        try {
+            socket.connect(lookups.resolve(server.host(), server.port(), timeoutMs), timeoutMs);
+            socket.setTcpNoDelay(true);
+            socket.setSoTimeout(timeoutMs);
+            var streams = handshake.run(socket, server.host(), server.port());
+            return new RespClient(socket, streams.in(), streams.out(), buffers);
+        } catch (IOException | RuntimeException e) {
+            socket.close();
+            throw e;
+        }
+    }
+
+    /// Sends a command at once, in one piece.
+    public void send(String... words) throws IOException {
+        sendRaw(CommandEncoder.encode(words));
+    }
+
+    /// Like [#send], for bytes that need no encoding.
+    public synchronized void sendRaw(byte[] bytes) throws IOException {
+        out.write(bytes);
+        out.flush();
+    }
+
+    /// The stream for [CommandEncoder], to pipeline commands. The caller flushes it, and no other thread may send.
+    public OutputStream out() {
+        return out;
+    }
+
+    public ReplyReader replies() {
+        return replies;
+    }
+
+    /// The data after the last reply, such as an RDB file.
+    public InputStream in() {
+        return in;
+    }
+
+    /// Sets the time without data after which reading fails.
+    public void timeoutMs(int timeoutMs) throws IOException {
+        socket.setSoTimeout(timeoutMs);
+    }
+
+    @Override
+    public void close() {
+        try {
+            socket.close();
+        } catch (IOException e) {
+            // The socket is closed even if this fails.
+        }
+    }
+}
