@@ -1,11 +1,10 @@
 package io.redpoll.lua;
 
 import io.redpoll.testing.RedisServer;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
+import io.redpoll.testing.Reply;
+import io.redpoll.testing.RespClient;
+import io.redpoll.testing.RespCommands;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -16,15 +15,11 @@ import java.util.List;
 /// Runs scripts on a redis-server, for comparison.
 public final class RedisScripts implements AutoCloseable {
     private final RedisServer server;
-    private final Socket socket;
-    private final InputStream in;
-    private final OutputStream out;
+    private final RespClient client;
 
     private RedisScripts(RedisServer server, Socket socket) throws IOException {
         this.server = server;
-        this.socket = socket;
-        this.in = new BufferedInputStream(socket.getInputStream());
-        this.out = new BufferedOutputStream(socket.getOutputStream());
+        this.client = new RespClient(socket, StandardCharsets.ISO_8859_1, 0);
     }
 
     public static RedisScripts start() throws IOException {
@@ -35,79 +30,43 @@ public final class RedisScripts implements AutoCloseable {
     /// The result or error of a script. An error begins with `error: `; the prefix and suffix that Redis adds are
     /// removed.
     LuaString eval(LuaString script) throws IOException {
-        command(3);
-        bulk(LuaString.of("EVAL"));
-        bulk(script);
-        bulk(LuaString.of("0"));
-        out.flush();
-        String head = line();
-        return switch (head.charAt(0)) {
-            case '$' -> {
-                int length = Integer.parseInt(head.substring(1));
-                if (length < 0) {
-                    yield LuaString.of("nil");
-                }
-                byte[] bytes = in.readNBytes(length);
-                in.readNBytes(2);
-                yield LuaString.wrap(bytes);
-            }
+        var reply = run(script, List.of());
+        return switch (reply.type()) {
+            case '$' -> string(reply.text());
+            case Reply.NIL -> LuaString.of("nil");
             case '-' -> {
-                String message = head.substring(1)
+                String message = reply.text()
                         .replaceFirst(" script: [0-9a-f]{40}, on @?.*$", "")
                         .replaceFirst("^ERR (Error compiling script \\(new function\\): )?", "");
-                yield LuaString.wrap(("error: " + message).getBytes(StandardCharsets.ISO_8859_1));
+                yield string("error: " + message);
             }
-            default -> LuaString.of(head);
+            default -> LuaString.of(reply.toString());
         };
     }
 
     /// The strings in the table that a script returns. The arguments are its ARGV.
     public List<LuaString> eval(LuaString script, List<LuaString> arguments) throws IOException {
-        command(arguments.size() + 3);
-        bulk(LuaString.of("EVAL"));
-        bulk(script);
-        bulk(LuaString.of("0"));
-        for (var argument : arguments) {
-            bulk(argument);
+        var reply = run(script, arguments);
+        if (reply.type() != '*') {
+            throw new IOException(reply.toString());
         }
-        out.flush();
-        String head = line();
-        if (head.charAt(0) != '*') {
-            throw new IOException(head);
-        }
-        var texts = new ArrayList<LuaString>();
-        for (int left = Integer.parseInt(head.substring(1)); left > 0; left--) {
-            texts.add(LuaString.wrap(in.readNBytes(Integer.parseInt(line().substring(1)))));
-            in.readNBytes(2);
-        }
-        return texts;
+        return reply.items().stream().map(item -> string(item.text())).toList();
     }
 
-    private void command(int words) throws IOException {
-        out.write(("*" + words + "\r\n").getBytes(StandardCharsets.ISO_8859_1));
+    private Reply run(LuaString script, List<LuaString> arguments) throws IOException {
+        var words = new ArrayList<>(List.of(LuaString.of("EVAL"), script, LuaString.of("0")));
+        words.addAll(arguments);
+        client.sendRaw(RespCommands.bytes(words.stream().map(LuaString::bytes).toList()));
+        return client.readReply();
     }
 
-    private void bulk(LuaString text) throws IOException {
-        out.write(("$" + text.length() + "\r\n").getBytes(StandardCharsets.ISO_8859_1));
-        out.write(text.bytes());
-        out.write("\r\n".getBytes(StandardCharsets.ISO_8859_1));
-    }
-
-    private String line() throws IOException {
-        var text = new StringBuilder();
-        for (int c = in.read(); c != '\r'; c = in.read()) {
-            if (c < 0) {
-                throw new IOException("redis-server closed the connection");
-            }
-            text.append((char) c);
-        }
-        in.read();
-        return text.toString();
+    private static LuaString string(String text) {
+        return LuaString.wrap(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     @Override
     public void close() throws IOException {
-        socket.close();
+        client.close();
         server.close();
     }
 }

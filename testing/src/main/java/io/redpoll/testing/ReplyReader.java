@@ -7,11 +7,11 @@ import java.io.InputStream;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
 
-/// Reads replies of RESP as text, for tests.
+/// Reads replies of RESP for tests, with their types or as text.
 ///
-/// `+OK`, `-ERR …` and `:1` are unchanged; strings become `$text`, nil `$nil`, arrays `[$a, :1]`. Types of RESP3 are
-/// shown like the replies of RESP2, so that tests can use the same text for both: a map as a flat array, a boolean as 1
-/// or 0.
+/// As text, `+OK`, `-ERR …` and `:1` are unchanged; strings become `$text`, nil `$nil`, arrays `[$a, :1]`. Types
+/// of RESP3 are shown like the replies of RESP2, so that tests can use the same text for both: a map as a flat
+/// array, a boolean as 1 or 0.
 public final class ReplyReader {
     private final InputStream in;
     private final Charset charset;
@@ -22,23 +22,43 @@ public final class ReplyReader {
         this.charset = charset;
     }
 
-    /// Reads the next reply or message.
+    /// Reads the next reply or message as text.
     public String next() throws IOException {
+        return text(read());
+    }
+
+    /// Reads the next reply or message.
+    public Reply read() throws IOException {
         var line = line();
         char type = line.charAt(0);
         var rest = line.substring(1);
         return switch (type) {
-            case '+', '-', ':' -> line;
-            case '(' -> ":" + rest;
-            case ',' -> "$" + rest;
-            case '#' -> rest.equals("t") ? ":1" : ":0";
-            case '_' -> "$nil";
-            case '$' -> rest.equals("-1") ? "$nil" : "$" + string(Integer.parseInt(rest));
-            case '=' -> "$" + string(Integer.parseInt(rest)).substring(4);
-            case '*', '~', '>' -> rest.equals("-1") ? "$nil" : array(Integer.parseInt(rest));
-            case '%' -> array(2 * Integer.parseInt(rest));
+            case '+', '-', ':', '(', ',', '#', '_' -> new Reply(type, rest);
+            case '$', '=', '!' ->
+                rest.equals("-1") ? new Reply(Reply.NIL, "$") : new Reply(type, string(Integer.parseInt(rest)));
+            case '*', '~', '>' -> rest.equals("-1") ? new Reply(Reply.NIL, "*") : items(type, Integer.parseInt(rest));
+            case '%' -> items(type, 2 * Integer.parseInt(rest));
             default -> throw new IOException("no reply begins with " + type + ": " + line);
         };
+    }
+
+    private static String text(Reply reply) {
+        var text = reply.text();
+        return switch (reply.type()) {
+            case '(' -> ":" + text;
+            case ',' -> "$" + text;
+            case '#' -> text.equals("t") ? ":1" : ":0";
+            case Reply.NIL -> "$nil";
+            case '$' -> "$" + escaped(text);
+            case '=' -> "$" + escaped(text).substring(4);
+            case '*', '~', '>', '%' ->
+                reply.items().stream().map(ReplyReader::text).toList().toString();
+            default -> reply.type() + text;
+        };
+    }
+
+    private static String escaped(String text) {
+        return text.replace("\r", "\\r").replace("\n", "\\n");
     }
 
     /// Reads a reply of any size without storing it.
@@ -69,7 +89,7 @@ public final class ReplyReader {
         boolean isNegative = false;
         for (int next = in.read(); next != '\n'; next = in.read()) {
             if (next < 0) {
-                throw new EOFException();
+                throw new EOFException("the server closed the connection");
             }
             isNegative |= next == '-';
             if (next >= '0' && next <= '9') {
@@ -79,20 +99,20 @@ public final class ReplyReader {
         return isNegative ? -number : number;
     }
 
-    private String array(int count) throws IOException {
-        var elements = new ArrayList<String>();
+    private Reply items(char type, int count) throws IOException {
+        var items = new ArrayList<Reply>();
         for (int i = 0; i < count; i++) {
-            elements.add(next());
+            items.add(read());
         }
-        return "[" + String.join(", ", elements) + "]";
+        return new Reply(type, "", items);
     }
 
     private String string(int length) throws IOException {
         var bytes = in.readNBytes(length);
         if (bytes.length < length || in.read() != '\r' || in.read() != '\n') {
-            throw new EOFException();
+            throw new EOFException("the server closed the connection");
         }
-        return new String(bytes, charset).replace("\r", "\\r").replace("\n", "\\n");
+        return new String(bytes, charset);
     }
 
     /// Reads the next line, without its end.
@@ -100,7 +120,7 @@ public final class ReplyReader {
         var line = new ByteArrayOutputStream();
         for (int next = in.read(); next != '\r'; next = in.read()) {
             if (next < 0) {
-                throw new EOFException();
+                throw new EOFException("the server closed the connection");
             }
             line.write(next);
         }

@@ -6,12 +6,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A RESP client for tests, which shows replies as text in the format of [ReplyReader].
+/// A RESP client for tests, which returns replies as text in the format of [ReplyReader], or with their types.
 public final class RespClient implements AutoCloseable {
     /// Long enough for a large reply on a busy machine.
     private static final int TIMEOUT_MS = 60_000;
@@ -19,6 +21,7 @@ public final class RespClient implements AutoCloseable {
     private final Socket socket;
     private final InputStream in;
     private final ReplyReader replies;
+    private final Charset charset;
 
     public RespClient(int port) throws IOException {
         this(InetAddress.getLoopbackAddress(), port);
@@ -31,17 +34,30 @@ public final class RespClient implements AutoCloseable {
     /// A client that uses an existing connection, for instance one with TLS. Closing the client closes the
     /// connection.
     public RespClient(Socket socket) throws IOException {
+        this(socket, StandardCharsets.UTF_8, TIMEOUT_MS);
+    }
+
+    /// @param charset for the strings of replies, and for the arguments of [#sendAll(List)]
+    /// @param timeoutMs for each read; 0 for none
+    public RespClient(Socket socket, Charset charset, int timeoutMs) throws IOException {
         this.socket = socket;
+        this.charset = charset;
         socket.setTcpNoDelay(true);
-        socket.setSoTimeout(TIMEOUT_MS);
+        socket.setSoTimeout(timeoutMs);
         in = new BufferedInputStream(socket.getInputStream());
-        replies = new ReplyReader(in, StandardCharsets.UTF_8);
+        replies = new ReplyReader(in, charset);
     }
 
     /// Sends a command and returns its reply.
     public String ask(String line) throws IOException {
         send(line);
         return read();
+    }
+
+    /// Sends a command and returns its reply with its types.
+    public Reply askReply(String... words) throws IOException {
+        sendAll(List.of(List.of(words)));
+        return readReply();
     }
 
     /// Sends a command whose reply is a string, and returns its bytes.
@@ -68,14 +84,15 @@ public final class RespClient implements AutoCloseable {
     /// Sends a command, with arguments separated by blanks; an argument in double quotes may contain blanks and `\n`,
     /// `\r`, `\xhh`.
     public void send(String line) throws IOException {
-        var words = words(line);
+        sendRaw(RespCommands.bytes(words(line)));
+    }
+
+    /// Sends commands in one piece. Each is a list of words.
+    public void sendAll(List<List<String>> commands) throws IOException {
         var out = new ByteArrayOutputStream();
-        out.writeBytes(("*" + words.size() + "\r\n").getBytes(StandardCharsets.ISO_8859_1));
-        for (var word : words) {
-            out.writeBytes(("$" + word.length + "\r\n").getBytes(StandardCharsets.ISO_8859_1));
-            out.writeBytes(word);
-            out.write('\r');
-            out.write('\n');
+        for (var words : commands) {
+            out.writeBytes(RespCommands.bytes(
+                    words.stream().map(word -> word.getBytes(charset)).toList()));
         }
         sendRaw(out.toByteArray());
     }
@@ -134,6 +151,25 @@ public final class RespClient implements AutoCloseable {
         }
     }
 
+    /// Reads the next reply or message with its types. Unlike [#read()], it throws if none arrives.
+    public Reply readReply() throws IOException {
+        return replies.read();
+    }
+
+    /// Whether unread data has arrived.
+    public boolean hasData() throws IOException {
+        return in.available() > 0;
+    }
+
+    /// Waits for the next byte. Returns true if the server closes the connection instead of sending one.
+    public boolean isClosedByServer() throws IOException {
+        try {
+            return in.read() < 0;
+        } catch (SocketException reset) {
+            return true;
+        }
+    }
+
     /// Reads the next reply, of any size, without storing it.
     ///
     /// @return total length of the strings in it
@@ -143,6 +179,7 @@ public final class RespClient implements AutoCloseable {
 
     /// Whether nothing more arrives within this time.
     public boolean isSilent(int ms) throws IOException {
+        int timeoutMs = socket.getSoTimeout();
         socket.setSoTimeout(ms);
         try {
             in.mark(1);
@@ -152,7 +189,7 @@ public final class RespClient implements AutoCloseable {
         } catch (SocketTimeoutException e) {
             return true;
         } finally {
-            socket.setSoTimeout(TIMEOUT_MS);
+            socket.setSoTimeout(timeoutMs);
         }
     }
 

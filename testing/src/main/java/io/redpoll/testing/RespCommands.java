@@ -1,6 +1,10 @@
 package io.redpoll.testing;
 
+import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Commands in RESP, as a client sends them and as an append-only file holds them.
 public final class RespCommands {
@@ -11,18 +15,31 @@ public final class RespCommands {
     /// @param commands each with single spaces between its arguments, without quoting, and one character for each
     ///     byte
     public static byte[] encode(String... commands) {
-        var text = new StringBuilder();
-        for (var command : commands) {
-            var words = command.split(" ", -1);
-            text.append('*').append(words.length).append("\r\n");
-            for (var word : words) {
-                text.append('$')
-                        .append(word.length())
-                        .append("\r\n")
-                        .append(word)
-                        .append("\r\n");
-            }
+        return Stream.of(commands)
+                .map(command -> text(List.of(command.split(" ", -1))))
+                .collect(Collectors.joining())
+                .getBytes(StandardCharsets.ISO_8859_1);
+    }
+
+    /// One command as an array of bulk strings. Each character is one byte.
+    public static String text(List<String> words) {
+        var text = new StringBuilder("*" + words.size() + "\r\n");
+        for (var word : words) {
+            text.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
         }
-        return text.toString().getBytes(StandardCharsets.ISO_8859_1);
+        return text.toString();
+    }
+
+    /// The bytes of one command.
+    public static byte[] bytes(List<byte[]> words) {
+        var out = new ByteArrayOutputStream();
+        out.writeBytes(("*" + words.size() + "\r\n").getBytes(StandardCharsets.US_ASCII));
+        for (var word : words) {
+            out.writeBytes(("$" + word.length + "\r\n").getBytes(StandardCharsets.US_ASCII));
+            out.writeBytes(word);
+            out.write('\r');
+            out.write('\n');
+        }
+        return out.toByteArray();
     }
 }

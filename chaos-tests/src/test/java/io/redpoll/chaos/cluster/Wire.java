@@ -1,10 +1,8 @@
 package io.redpoll.chaos.cluster;
 
-import java.io.BufferedInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.EOFException;
+import io.redpoll.testing.Reply;
+import io.redpoll.testing.RespClient;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -13,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A plain connection to a server, which sends a command and reads its reply. It does not follow redirections or hide
-/// errors.
+/// A [RespClient] for a server under test, which returns replies as Java values. It does not follow redirections
+/// or hide errors.
 public final class Wire implements AutoCloseable {
     /// An error reply, without its `-`.
     public record Failure(String text) {
@@ -26,16 +24,13 @@ public final class Wire implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    private final Socket socket;
-    private final InputStream in;
+    private final RespClient client;
 
     public Wire(String host, int port) throws IOException {
-        socket = new Socket();
+        var socket = new Socket();
         try {
             socket.connect(new InetSocketAddress(host, port), (int) TIMEOUT.toMillis());
-            socket.setSoTimeout((int) TIMEOUT.toMillis());
-            socket.setTcpNoDelay(true);
-            in = new BufferedInputStream(socket.getInputStream());
+            client = new RespClient(socket, StandardCharsets.UTF_8, (int) TIMEOUT.toMillis());
         } catch (IOException failed) {
             socket.close();
             throw failed;
@@ -66,68 +61,33 @@ public final class Wire implements AutoCloseable {
 
     /// Sends commands as one pipeline, without waiting for [their replies][#read()].
     public void send(List<List<String>> commands) throws IOException {
-        var request = new ByteArrayOutputStream();
-        for (var command : commands) {
-            request.writeBytes(("*" + command.size() + "\r\n").getBytes(StandardCharsets.US_ASCII));
-            for (var word : command) {
-                byte[] bytes = word.getBytes(StandardCharsets.UTF_8);
-                request.writeBytes(("$" + bytes.length + "\r\n").getBytes(StandardCharsets.US_ASCII));
-                request.writeBytes(bytes);
-                request.writeBytes(new byte[] {'\r', '\n'});
-            }
-        }
-        socket.getOutputStream().write(request.toByteArray());
+        client.sendAll(commands);
     }
 
     /// Reads the next reply, as [#ask(String...)] returns it.
     public @Nullable Object read() throws IOException {
-        var line = line();
-        var rest = line.substring(1);
-        return switch (line.charAt(0)) {
-            case '+' -> rest;
-            case '-' -> new Failure(rest);
-            case ':' -> Long.valueOf(rest);
-            case '$' -> string(Integer.parseInt(rest));
-            case '*' -> array(Integer.parseInt(rest));
-            default -> throw new IOException("not RESP2: " + line);
+        return value(client.readReply());
+    }
+
+    private static @Nullable Object value(Reply reply) throws IOException {
+        return switch (reply.type()) {
+            case '+', '$' -> reply.text();
+            case '-' -> new Failure(reply.text());
+            case ':' -> reply.number();
+            case Reply.NIL -> null;
+            case '*' -> {
+                var elements = new ArrayList<@Nullable Object>();
+                for (var item : reply.items()) {
+                    elements.add(value(item));
+                }
+                yield elements;
+            }
+            default -> throw new IOException("not RESP2: " + reply);
         };
-    }
-
-    private @Nullable String string(int length) throws IOException {
-        if (length < 0) {
-            return null;
-        }
-        byte[] bytes = in.readNBytes(length);
-        line();
-        return new String(bytes, StandardCharsets.UTF_8);
-    }
-
-    private @Nullable List<@Nullable Object> array(int count) throws IOException {
-        if (count < 0) {
-            return null;
-        }
-        var elements = new ArrayList<@Nullable Object>();
-        for (int i = 0; i < count; i++) {
-            elements.add(read());
-        }
-        return elements;
-    }
-
-    private String line() throws IOException {
-        var line = new ByteArrayOutputStream();
-        for (int next = in.read(); next != '\n'; next = in.read()) {
-            if (next < 0) {
-                throw new EOFException("the server closed the connection");
-            }
-            if (next != '\r') {
-                line.write(next);
-            }
-        }
-        return line.toString(StandardCharsets.UTF_8);
     }
 
     @Override
     public void close() throws IOException {
-        socket.close();
+        client.close();
     }
 }

@@ -1,8 +1,8 @@
 package io.redpoll.chaos.container;
 
 import io.redpoll.testing.ReplyReader;
+import io.redpoll.testing.RespCommands;
 import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -39,13 +39,9 @@ final class Sockets implements AutoCloseable {
         for (var word : words) {
             all.addAll(word instanceof List<?> list ? list : List.of(word));
         }
-        var out = new BufferedOutputStream(socket.getOutputStream());
-        out.write(latin("*" + all.size() + "\r\n"));
-        for (var word : all) {
-            var text = word.toString();
-            out.write(latin("$" + text.length() + "\r\n" + text + "\r\n"));
-        }
-        out.flush();
+        var command = RespCommands.bytes(
+                all.stream().map(word -> latin(word.toString())).toList());
+        socket.getOutputStream().write(command);
     }
 
     /// Like [#send], and waits for the reply. No other reply may be under way.

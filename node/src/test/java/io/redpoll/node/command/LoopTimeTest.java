@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.RespCommands;
 import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Rotation;
 import io.redpoll.testing.Seed;
@@ -310,7 +311,7 @@ class LoopTimeTest {
             if (i > 0) {
                 restore(peer, call);
             }
-            long receivingNs = 1_000_000L * RandomCalls.request(call).length / BYTES_IN_A_MS;
+            long receivingNs = 1_000_000L * RespCommands.bytes(call).length / BYTES_IN_A_MS;
             leastNs = Math.min(leastNs, withoutReplies(peer, loop, () -> send(peer, call, form)) - receivingNs);
         }
         return leastNs;
@@ -318,11 +319,11 @@ class LoopTimeTest {
 
     private static void send(RespClient peer, List<byte[]> call, Form form) throws IOException {
         switch (form) {
-            case ALONE -> peer.sendRaw(RandomCalls.request(call));
+            case ALONE -> peer.sendRaw(RespCommands.bytes(call));
             case TRANSACTION -> {
                 peer.send("MULTI");
                 peer.send("SET written before");
-                peer.sendRaw(RandomCalls.request(call));
+                peer.sendRaw(RespCommands.bytes(call));
                 peer.send("EXEC");
             }
             case SCRIPT -> {
@@ -331,7 +332,7 @@ class LoopTimeTest {
                     words.add(word.getBytes(StandardCharsets.US_ASCII));
                 }
                 words.addAll(call);
-                peer.sendRaw(RandomCalls.request(words));
+                peer.sendRaw(RespCommands.bytes(words));
             }
         }
     }

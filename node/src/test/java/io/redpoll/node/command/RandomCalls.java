@@ -1,6 +1,5 @@
 package io.redpoll.node.command;
 
-import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,18 +85,6 @@ public final class RandomCalls {
     public List<byte[]> onLarge(Command command) {
         values.onlyLargeKeys();
         return of(command);
-    }
-
-    /// Encodes the arguments like a client.
-    public static byte[] request(List<byte[]> words) {
-        var out = new ByteArrayOutputStream();
-        out.writeBytes(ascii("*" + words.size() + "\r\n"));
-        for (var word : words) {
-            out.writeBytes(ascii("$" + word.length + "\r\n"));
-            out.writeBytes(word);
-            out.writeBytes(ascii("\r\n"));
-        }
-        return out.toByteArray();
     }
 
     /// A script that runs the call, with or without declared keys.

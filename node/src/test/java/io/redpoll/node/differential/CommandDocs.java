@@ -1,5 +1,6 @@
 package io.redpoll.node.differential;
 
+import io.redpoll.testing.Reply;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -41,10 +42,10 @@ record CommandDocs(String name, String group, List<Argument> arguments) {
     /// Fetches all commands and subcommands of a server. Uses a separate connection, because Redis 8.6 sends more data
     /// than the reply announces.
     static List<CommandDocs> of(int port) throws IOException {
-        try (var server = new Connection(port)) {
-            server.ask("HELLO", "3");
+        try (var server = ObservedServer.connect(port)) {
+            server.askReply("HELLO", "3");
             var found = new ArrayList<CommandDocs>();
-            collect(server.ask("COMMAND", "DOCS"), found);
+            collect(server.askReply("COMMAND", "DOCS"), found);
             found.sort(Comparator.comparing(CommandDocs::name)); // each server has an order of its own
             return found;
         }

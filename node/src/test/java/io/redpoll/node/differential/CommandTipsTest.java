@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.command.Families;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Reply;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -20,8 +21,8 @@ class CommandTipsTest {
     void tipsAreThoseOfARealServer(@TempDir Path directory) throws IOException {
         var theirs = new HashMap<String, List<String>>();
         try (var server = RealServer.REDIS.start(directory);
-                var connection = new Connection(server.port())) {
-            collect(connection.ask("COMMAND"), theirs);
+                var connection = ObservedServer.connect(server.port())) {
+            collect(connection.askReply("COMMAND"), theirs);
         }
         var ours = new HashMap<String, List<String>>();
         Families.table().all().stream()

@@ -3,6 +3,7 @@ package io.redpoll.node.differential;
 import io.redpoll.node.differential.Outcome.KeyState;
 import io.redpoll.node.differential.Verdict.Difference;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Reply;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

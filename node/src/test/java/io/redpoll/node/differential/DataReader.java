@@ -1,6 +1,7 @@
 package io.redpoll.node.differential;
 
 import io.redpoll.node.differential.Outcome.KeyState;
+import io.redpoll.testing.Reply;
 import java.util.HashMap;
 import java.util.Map;
 

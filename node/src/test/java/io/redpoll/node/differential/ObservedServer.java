@@ -4,7 +4,12 @@ import io.redpoll.node.differential.Outcome.Answer;
 import io.redpoll.node.differential.Outcome.Event;
 import io.redpoll.node.differential.Outcome.KeyState;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Reply;
+import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -14,6 +19,8 @@ import java.util.regex.Pattern;
 
 /// The connections to one of the compared servers: one for commands, one for keyspace events, and some that block.
 final class ObservedServer implements AutoCloseable {
+    private static final int TIMEOUT_MS = 60_000;
+
     static final int BLOCKED_MAX = 4;
 
     /// Stands for the reply that a blocked client has not received yet.
@@ -24,26 +31,27 @@ final class ObservedServer implements AutoCloseable {
 
     private static final Pattern CHANNEL = Pattern.compile("__key(space|event)@([0-9]+)__:(.*)", Pattern.DOTALL);
 
-    private record Client(Connection connection, String id) {}
+    private record Client(RespClient connection, String id) {}
 
     private record Waiting(Client client, Command command) {}
 
-    private final Connection main;
-    private final Connection subscriber;
+    private final RespClient main;
+    private final RespClient subscriber;
     private final Command readData;
     private final List<Client> clients = new ArrayList<>();
     private final Deque<Client> idle = new ArrayDeque<>();
     private final List<Waiting> waiting = new ArrayList<>();
 
     ObservedServer(int port) throws IOException {
-        main = new Connection(port);
-        subscriber = new Connection(port);
-        subscriber.ask("PSUBSCRIBE", "__key*");
+        main = connect(port);
+        subscriber = connect(port);
+        subscriber.askReply("PSUBSCRIBE", "__key*");
         readData = Command.of(
-                "EVALSHA_RO", main.ask("SCRIPT", "LOAD", DataReader.SCRIPT).text(), "0");
+                "EVALSHA_RO", main.askReply("SCRIPT", "LOAD", DataReader.SCRIPT).text(), "0");
         for (int i = 0; i < BLOCKED_MAX; i++) {
-            var connection = new Connection(port);
-            clients.add(new Client(connection, connection.ask("CLIENT", "ID").text()));
+            var connection = connect(port);
+            clients.add(
+                    new Client(connection, connection.askReply("CLIENT", "ID").text()));
         }
         idle.addAll(clients);
     }
@@ -58,13 +66,13 @@ final class ObservedServer implements AutoCloseable {
         require("CONFIG", "SET", "notify-keyspace-events", events);
         require("HELLO", Integer.toString(protocol));
         for (var client : clients) {
-            client.connection.ask("HELLO", Integer.toString(protocol));
+            client.connection.askReply("HELLO", Integer.toString(protocol));
         }
     }
 
     /// Sends a command that must not fail.
     Reply require(String... words) throws IOException {
-        var reply = main.ask(words);
+        var reply = main.askReply(words);
         if (reply.isError()) {
             throw new AssertionError(Command.of(words) + ": " + reply);
         }
@@ -80,7 +88,7 @@ final class ObservedServer implements AutoCloseable {
         if (step.form() == Step.Form.BLOCKING) {
             var client = idle.removeFirst();
             waiting.add(new Waiting(client, step.commands().getFirst()));
-            client.connection.send(step.commands());
+            send(client.connection, step.commands());
             awaitReplyOrBlock(client);
         } else if (step.form() == Step.Form.UNBLOCK) {
             require("CLIENT", "UNBLOCK", waiting.getFirst().client.id);
@@ -88,15 +96,15 @@ final class ObservedServer implements AutoCloseable {
         var requests = new ArrayList<>(step.requests());
         requests.add(readData);
         requests.add(END_OF_EVENTS);
-        main.send(requests);
+        send(main, requests);
     }
 
     /// Waits until the server has replied to a client or has blocked it, and returns whether it has replied.
     private boolean awaitReplyOrBlock(Client client) throws IOException {
-        if (!client.connection.hasMore() && !isBlocked(client)) {
-            Await.until("the client gets a reply or blocks", () -> client.connection.hasMore() || isBlocked(client));
+        if (!client.connection.hasData() && !isBlocked(client)) {
+            Await.until("the client gets a reply or blocks", () -> client.connection.hasData() || isBlocked(client));
         }
-        return client.connection.hasMore();
+        return client.connection.hasData();
     }
 
     private boolean isBlocked(Client client) throws IOException {
@@ -108,11 +116,11 @@ final class ObservedServer implements AutoCloseable {
     Outcome receive(Step step, List<Answer> expected) throws IOException {
         var replies = new ArrayList<Reply>();
         for (int i = step.requests().size(); i > 0; i--) {
-            replies.add(main.read());
+            replies.add(main.readReply());
         }
         var answers = new ArrayList<>(step.answers(replies));
-        var data = DataReader.parse(main.read());
-        main.read();
+        var data = DataReader.parse(main.readReply());
+        main.readReply();
         var events = readEvents();
         int at = expected.size() - waiting.size();
         for (var each : List.copyOf(waiting)) {
@@ -125,7 +133,7 @@ final class ObservedServer implements AutoCloseable {
     }
 
     private Reply read(Waiting served) throws IOException {
-        var reply = served.client.connection.read();
+        var reply = served.client.connection.readReply();
         waiting.remove(served);
         idle.add(served.client);
         return reply;
@@ -134,7 +142,7 @@ final class ObservedServer implements AutoCloseable {
     private List<Event> readEvents() throws IOException {
         var events = new ArrayList<Event>();
         while (true) {
-            var message = subscriber.read().items();
+            var message = subscriber.readReply().items();
             var channel = CHANNEL.matcher(message.get(2).text());
             if (!channel.matches()) {
                 return events;
@@ -150,14 +158,14 @@ final class ObservedServer implements AutoCloseable {
     /// Waits until the replica has applied all writes.
     void awaitReplica() throws IOException {
         // WAIT covers only the writes up to this client's last one, so it needs one that changes no key.
-        main.send(List.of(Command.of("FUNCTION", "FLUSH"), Command.of("WAIT", "1", "0")));
-        main.read();
-        main.read();
+        send(main, List.of(Command.of("FUNCTION", "FLUSH"), Command.of("WAIT", "1", "0")));
+        main.readReply();
+        main.readReply();
     }
 
     Map<KeyState, Reply> data() throws IOException {
-        main.send(List.of(readData));
-        return DataReader.parse(main.read());
+        send(main, List.of(readData));
+        return DataReader.parse(main.readReply());
     }
 
     /// Deletes keys, and discards the events that this causes. Clients are unblocked first, because the two servers may
@@ -169,8 +177,8 @@ final class ObservedServer implements AutoCloseable {
             require("DEL", key.name());
         }
         require("SELECT", "0");
-        main.send(List.of(END_OF_EVENTS));
-        main.read();
+        send(main, List.of(END_OF_EVENTS));
+        main.readReply();
         readEvents();
     }
 
@@ -179,6 +187,16 @@ final class ObservedServer implements AutoCloseable {
             require("CLIENT", "UNBLOCK", each.client.id);
             read(each);
         }
+    }
+
+    /// Connects to a server. Arguments and replies are in Latin-1: one character for each byte.
+    static RespClient connect(int port) throws IOException {
+        return new RespClient(
+                new Socket(InetAddress.getLoopbackAddress(), port), StandardCharsets.ISO_8859_1, TIMEOUT_MS);
+    }
+
+    private static void send(RespClient connection, List<Command> commands) throws IOException {
+        connection.sendAll(commands.stream().map(Command::words).toList());
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.redpoll.node.differential;
 
+import io.redpoll.testing.Reply;
 import java.util.List;
 import java.util.Map;
 

@@ -1,5 +1,6 @@
 package io.redpoll.node.differential;
 
+import io.redpoll.testing.Reply;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Map;
@@ -10,6 +11,12 @@ import java.util.regex.Pattern;
 /// Removes from a reply what no server promises, such as the order of a set, and marks the numbers that depend on a
 /// clock for [Tolerance]. Everything else is compared exactly.
 final class ReplyRules {
+    /// Not a RESP type: an integer that these rules recognize as a time or a duration in milliseconds.
+    static final char MILLISECONDS = 'm';
+
+    /// Like [#MILLISECONDS], in seconds.
+    static final char SECONDS = 's';
+
     /// The script's hash in an error message. It is removed, because Valkey does not show it.
     private static final Pattern HASH_OF_SCRIPT = Pattern.compile(" script: [0-9a-f]{40}, on ");
 
@@ -49,7 +56,7 @@ final class ReplyRules {
             case "scan", "sscan", "hscan", "zscan" ->
                 reply.items().size() == 2 ? with(reply, 1, ReplyRules::sorted) : reply;
             case "srandmember", "hrandfield", "zrandmember", "randomkey", "spop" -> withoutValues(reply);
-            case "ttl", "httl", "expiretime", "hexpiretime", "object|idletime" -> times(reply, Reply.SECONDS);
+            case "ttl", "httl", "expiretime", "hexpiretime", "object|idletime" -> times(reply, SECONDS);
             case "pttl", "hpttl", "pexpiretime", "hpexpiretime" -> milliseconds(reply);
             case "xinfo|stream", "xinfo|consumers", "xpending", "xreadgroup" -> ofStream(reply);
             default -> reply;
@@ -132,7 +139,7 @@ final class ReplyRules {
     }
 
     private static Reply milliseconds(Reply reply) {
-        return times(reply, Reply.MILLISECONDS);
+        return times(reply, MILLISECONDS);
     }
 
     /// Marks all numbers as times, except for negative ones, which mean that there is no time.

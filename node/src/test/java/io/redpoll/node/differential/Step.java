@@ -2,6 +2,7 @@ package io.redpoll.node.differential;
 
 import static java.util.stream.Collectors.joining;
 
+import io.redpoll.testing.Reply;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.redpoll.node.differential;
 
+import io.redpoll.testing.Reply;
 import java.math.BigDecimal;
 import java.util.regex.Pattern;
 
@@ -34,8 +35,8 @@ record Tolerance(long clockMs, boolean allowsRounding) {
         }
         return theirs.text().equals(ours.text())
                 || switch (theirs.type()) {
-                    case Reply.MILLISECONDS -> Math.abs(theirs.number() - ours.number()) <= clockMs;
-                    case Reply.SECONDS -> Math.abs(theirs.number() - ours.number()) <= clockMs / 1000 + 1;
+                    case ReplyRules.MILLISECONDS -> Math.abs(theirs.number() - ours.number()) <= clockMs;
+                    case ReplyRules.SECONDS -> Math.abs(theirs.number() - ours.number()) <= clockMs / 1000 + 1;
                     case '$', ',' -> allowsRounding && areClose(theirs.text(), ours.text());
                     default -> false;
                 };

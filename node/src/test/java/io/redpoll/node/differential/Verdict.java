@@ -4,6 +4,7 @@ import io.redpoll.node.differential.Excuse.Scope;
 import io.redpoll.node.differential.Outcome.Answer;
 import io.redpoll.node.differential.Outcome.Event;
 import io.redpoll.node.differential.Outcome.KeyState;
+import io.redpoll.testing.Reply;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -80,7 +81,7 @@ final class Verdict {
             excused.add(command);
         } else if (!isExcused(Scope.REPLY, command, their, our) && !areFieldsExcused(command, "", their, our)) {
             differences.add(new Difference(
-                    "reply to " + command.name() + ": " + their.shape() + " / " + our.shape(), their, our));
+                    "reply to " + command.name() + ": " + shape(their) + " / " + shape(our), their, our));
         }
     }
 
@@ -183,5 +184,22 @@ final class Verdict {
             }
         }
         return differences;
+    }
+
+    /// Describes the reply without its values, so that replies of the same kind get the same text.
+    private static String shape(Reply reply) {
+        char type = reply.type();
+        var text = reply.text();
+        return switch (type) {
+            case '-', '!' ->
+                type
+                        + text.replaceAll("'[^']*'", "'…'")
+                                .replaceAll("-?\\d+", "N")
+                                .replaceAll(" script: .*", " in a script");
+            case '+', Reply.NIL -> type + text;
+            case '*', '~', '%', '>' ->
+                (type == '*' ? "" : type) + (reply.items().isEmpty() ? "[]" : "[…]");
+            default -> type + "…";
+        };
     }
 }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.differential.Outcome.Answer;
 import io.redpoll.node.differential.Outcome.Event;
 import io.redpoll.node.differential.Outcome.KeyState;
+import io.redpoll.testing.Reply;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -9,9 +9,8 @@ import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.JournalConfigs;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
-import java.io.BufferedReader;
+import io.redpoll.testing.RespClient;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -99,8 +98,7 @@ class AofWithRedisTest {
     /// A separate redis-server, which is stopped at the end, and a connection to it.
     private static final class Redis implements AutoCloseable {
         private final Process process;
-        private final Socket socket;
-        private final BufferedReader replies;
+        private final RespClient client;
 
         Redis(Path directory, String... more) throws IOException {
             int port = freePort();
@@ -112,9 +110,8 @@ class AofWithRedisTest {
                     .redirectOutput(directory.resolve("redis.log").toFile())
                     .start();
             try {
-                socket = Await.result("a connection to redis-server", () -> connect(port));
-                socket.setSoTimeout(20_000);
-                replies = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
+                var socket = Await.result("a connection to redis-server", () -> connect(port));
+                client = new RespClient(socket, StandardCharsets.UTF_8, 20_000);
                 Await.until(
                         "redis-server to load its files", () -> !call("PING").startsWith("-LOADING"));
             } catch (Throwable failed) {
@@ -135,18 +132,13 @@ class AofWithRedisTest {
         }
 
         String call(String... words) throws IOException {
-            socket.getOutputStream().write(AofNode.resp(words).getBytes(StandardCharsets.UTF_8));
-            var line = replies.readLine();
-            return switch (line.charAt(0)) {
-                case '$' -> line.equals("$-1") ? "nil" : replies.readLine();
-                case '+', ':' -> line.substring(1);
-                default -> line;
-            };
+            var reply = client.askReply(words);
+            return reply.isError() ? reply.toString() : reply.text();
         }
 
         @Override
         public void close() throws IOException {
-            socket.close();
+            client.close();
             process.destroy();
             process.onExit().orTimeout(20, TimeUnit.SECONDS).join();
         }

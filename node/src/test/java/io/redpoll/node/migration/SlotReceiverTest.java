@@ -20,6 +20,7 @@ import io.redpoll.proto.rpc.SlotData;
 import io.redpoll.proto.rpc.SlotReceiverGrpc;
 import io.redpoll.proto.rpc.SlotsReceived;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.RespCommands;
 import io.redpoll.testing.Rotates;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -311,16 +312,8 @@ class SlotReceiverTest {
 
     /// A message with commands, which the target must confirm.
     private static SlotData commands(String... lines) {
-        var text = new StringBuilder();
-        for (var line : lines) {
-            var words = line.split(" ", -1);
-            text.append("*" + words.length + "\r\n");
-            for (var word : words) {
-                text.append("$" + word.length() + "\r\n" + word + "\r\n");
-            }
-        }
         return SlotData.newBuilder()
-                .setCommands(ByteString.copyFromUtf8(text.toString()))
+                .setCommands(ByteString.copyFrom(RespCommands.encode(lines)))
                 .setConfirm(true)
                 .build();
     }

@@ -15,10 +15,12 @@ import io.redpoll.proto.rpc.StandbyHeartbeat;
 import io.redpoll.proto.rpc.StandbyRequest;
 import io.redpoll.proto.rpc.Welcome;
 import io.redpoll.testing.Ports;
+import io.redpoll.testing.RespCommands;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -106,11 +108,7 @@ final class FakeMaster extends ReplicationGrpc.ReplicationImplBase implements Au
 
     /// Encodes a command like a client.
     static String command(String... words) {
-        var text = new StringBuilder("*" + words.length + "\r\n");
-        for (var word : words) {
-            text.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
-        }
-        return text.toString();
+        return RespCommands.text(List.of(words));
     }
 
     @Override

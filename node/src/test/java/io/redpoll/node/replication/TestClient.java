@@ -1,26 +1,24 @@
 package io.redpoll.node.replication;
 
+import io.redpoll.testing.Reply;
+import io.redpoll.testing.RespClient;
 import io.redpoll.testing.RespCommands;
-import java.io.BufferedInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 
-/// A connection that sends commands and reads each reply as a line of text: arrays as `[a, b]`, nil as `nil`.
+/// A [RespClient] without checked exceptions, which shows replies without their types: `[a, b]`, `nil`.
 public final class TestClient implements AutoCloseable {
-    private final Socket socket;
-    private final DataInputStream in;
+    private static final int TIMEOUT_MS = 20_000;
+
+    private final RespClient client;
 
     public TestClient(int port) {
         try {
-            socket = new Socket(InetAddress.getLoopbackAddress(), port);
-            socket.setSoTimeout(20_000);
-            in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
+            var socket = new Socket(InetAddress.getLoopbackAddress(), port);
+            client = new RespClient(socket, StandardCharsets.ISO_8859_1, TIMEOUT_MS);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -35,7 +33,7 @@ public final class TestClient implements AutoCloseable {
     /// Sends commands in one write.
     public void send(String... commands) {
         try {
-            socket.getOutputStream().write(RespCommands.encode(commands));
+            client.sendRaw(RespCommands.encode(commands));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -44,7 +42,7 @@ public final class TestClient implements AutoCloseable {
     /// Whether there is data that was not read yet.
     boolean hasReply() {
         try {
-            return in.available() > 0;
+            return client.hasData();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -53,9 +51,7 @@ public final class TestClient implements AutoCloseable {
     /// Waits for the next byte. Returns true if the node closes the connection instead of sending one.
     boolean isClosedByNode() {
         try {
-            return in.read() < 0;
-        } catch (SocketException reset) {
-            return true;
+            return client.isClosedByServer();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -63,49 +59,25 @@ public final class TestClient implements AutoCloseable {
 
     public String read() {
         try {
-            var line = line();
-            return switch (line.charAt(0)) {
-                case '+', '-', ':' -> line.substring(1);
-                case '$' -> bulk(Integer.parseInt(line.substring(1)));
-                case '*' -> array(Integer.parseInt(line.substring(1)));
-                default -> throw new IllegalStateException(line);
-            };
+            return text(client.readReply());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private String line() throws IOException {
-        var text = new StringBuilder();
-        for (int next = in.readUnsignedByte(); next != '\n'; next = in.readUnsignedByte()) {
-            if (next != '\r') {
-                text.append((char) next);
-            }
-        }
-        return text.toString();
-    }
-
-    private String bulk(int length) throws IOException {
-        if (length < 0) {
-            return "nil";
-        }
-        var bytes = new byte[length + 2];
-        in.readFully(bytes);
-        return new String(bytes, 0, length, StandardCharsets.ISO_8859_1);
-    }
-
-    private String array(int count) {
-        var items = new ArrayList<String>();
-        for (int i = 0; i < count; i++) {
-            items.add(read());
-        }
-        return items.toString();
+    private static String text(Reply reply) {
+        return switch (reply.type()) {
+            case '+', '-', ':', '$' -> reply.text();
+            case Reply.NIL -> reply.text().equals("*") ? "[]" : "nil";
+            case '*' -> reply.items().stream().map(TestClient::text).toList().toString();
+            default -> throw new IllegalStateException(reply.toString());
+        };
     }
 
     @Override
     public void close() {
         try {
-            socket.close();
+            client.close();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

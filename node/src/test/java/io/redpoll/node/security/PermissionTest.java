@@ -15,6 +15,7 @@ import io.redpoll.node.command.RandomCalls;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.Arguments;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.RespCommands;
 import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -165,7 +166,7 @@ class PermissionTest {
         while (!command.accepts(call.size())
                 || call.size() > CALL_WORDS_MAX
                 || !text(call).startsWith(command.name.replace('|', ' '))
-                || RandomCalls.request(call).length > CALL_BYTES_MAX) {
+                || RespCommands.bytes(call).length > CALL_BYTES_MAX) {
             call = calls.of(command);
         }
         return call;
@@ -190,7 +191,7 @@ class PermissionTest {
         }
         var words = new ArrayList<>(begin(form));
         words.addAll(call);
-        peer.sendRaw(RandomCalls.request(words));
+        peer.sendRaw(RespCommands.bytes(words));
         var reply = peer.read();
         return isTransaction ? reply + " " + peer.ask("EXEC") : reply;
     }

@@ -11,6 +11,7 @@ import io.redpoll.node.journal.Disk;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.RespCommands;
 import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -24,8 +25,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -121,9 +122,7 @@ class ClientLimitsTest {
     }
 
     private static String resp(String... words) {
-        return Stream.of(words)
-                .map(word -> "$" + word.length() + "\r\n" + word + "\r\n")
-                .collect(Collectors.joining("", "*" + words.length + "\r\n", ""));
+        return RespCommands.text(List.of(words));
     }
 
     private static Node restarted(Path directory, String... limits) throws IOException {

@@ -1,5 +1,6 @@
 package io.redpoll.proto.resp;
 
+import io.redpoll.testing.RespCommands;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
@@ -49,9 +50,7 @@ final class RequestTexts {
     }
 
     static String array(List<String> arguments) {
-        return arguments.stream()
-                .map(argument -> "$" + argument.length() + "\r\n" + argument + "\r\n")
-                .collect(Collectors.joining("", "*" + arguments.size() + "\r\n", ""));
+        return RespCommands.text(arguments);
     }
 
     private String array() {

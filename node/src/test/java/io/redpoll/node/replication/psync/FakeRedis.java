@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
+import io.redpoll.testing.RespCommands;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -80,9 +81,7 @@ public final class FakeRedis implements AutoCloseable {
         if (quote >= 0) {
             words.add(line.substring(quote + 1));
         }
-        var text = new StringBuilder("*" + words.size() + "\r\n");
-        words.forEach(word -> text.append("$%d\r\n%s\r\n".formatted(word.length(), word)));
-        return text.toString();
+        return RespCommands.text(words);
     }
 
     public Link nextLink() {
