@@ -32,7 +32,7 @@ import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.SecurityConfig;
 import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.config.StrictConfig;
-import io.redpoll.node.config.TlsConfig;
+import io.redpoll.node.config.TlsDirectives;
 import io.redpoll.node.dispatch.Expirer;
 import io.redpoll.node.dispatch.KeyWaits;
 import io.redpoll.node.dispatch.MonitorCommands;
@@ -98,6 +98,7 @@ import io.redpoll.node.server.SelectCommands;
 import io.redpoll.node.server.ServerCommands;
 import io.redpoll.node.server.ServerSection;
 import io.redpoll.node.server.StatsSection;
+import io.redpoll.node.server.TlsSection;
 import io.redpoll.node.server.UpgradeCommands;
 import io.redpoll.node.server.UserAccounts;
 import io.redpoll.node.server.Version;
@@ -105,13 +106,12 @@ import io.redpoll.node.session.Sessions;
 import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.node.store.Defragmenter;
 import io.redpoll.node.store.Keyspace;
-import io.redpoll.node.tls.HttpsContext;
-import io.redpoll.node.tls.TlsContext;
-import io.redpoll.node.tls.TlsSection;
 import io.redpoll.platform.net.BindAddresses;
 import io.redpoll.platform.net.LoopWatch;
 import io.redpoll.platform.process.Cores;
 import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.platform.tls.HttpsContext;
+import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.rpc.ClusterMap;
@@ -508,14 +508,14 @@ public final class Node implements AutoCloseable {
     public void start() throws IOException {
         var serverConfig = ServerConfig.of(config);
         try {
-            tls.configure(config.follow(TlsConfig::of, tls::configure));
+            TlsDirectives.follow(config, tls);
         } catch (ConfigException e) {
             throw new IOException(e.reason(), e);
         }
         member.prepare();
         server.listen(serverConfig);
         config.checkRewrite(next -> server.checkNextStart(ServerConfig.of(next), serverConfig));
-        config.checkRewrite(next -> tls.checkNextStart(TlsConfig.of(next)));
+        config.checkRewrite(next -> TlsDirectives.checkNextStart(next, tls));
         if (state.isClusterEnabled()) {
             var external = ExternalAccessConfig.of(config);
             server.listenExternal(serverConfig.bind(), external.port(), external.tlsPort(), serverConfig.tcpBacklog());
@@ -557,8 +557,8 @@ public final class Node implements AutoCloseable {
         }
         SslContext https = null;
         if (metricsConfig.isEncrypted()) {
-            https = HttpsContext.of(config.follow(TlsConfig::of, HttpsContext::check));
-            config.checkRewrite(next -> HttpsContext.check(TlsConfig.of(next)));
+            https = HttpsContext.of(config.follow(TlsDirectives::of, TlsDirectives::checkHttps));
+            config.checkRewrite(next -> TlsDirectives.checkHttps(TlsDirectives.of(next)));
         }
         var metrics = new MetricsPage();
         metrics.add(new InfoMetrics(this::facts));

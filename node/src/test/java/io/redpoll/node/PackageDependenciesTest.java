@@ -30,7 +30,7 @@ class PackageDependenciesTest {
             List.of("config", "memory"),
             List.of("module"),
             List.of("bloom"),
-            List.of("store", "journal", "tls"),
+            List.of("store", "journal"),
             List.of("rdb"),
             List.of("error"),
             List.of("session"),

@@ -1,8 +1,8 @@
 package io.redpoll.sentinel;
 
 import io.grpc.Channel;
-import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.peer.PeerServices;

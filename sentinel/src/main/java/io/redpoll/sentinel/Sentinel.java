@@ -1,13 +1,11 @@
 package io.redpoll.sentinel;
 
-import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.ConfigFileException;
 import io.redpoll.node.config.ConfigSources;
 import io.redpoll.node.config.MetricsConfig;
 import io.redpoll.node.config.ProcessConfig;
 import io.redpoll.node.metrics.RedisLogFormatter;
 import io.redpoll.node.server.Version;
-import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.net.BindAddresses;
 import io.redpoll.platform.net.DnsCacheSettings;
 import io.redpoll.platform.net.LoopWatch;
@@ -17,6 +15,8 @@ import io.redpoll.platform.process.HeapCleaner;
 import io.redpoll.platform.process.LogFile;
 import io.redpoll.platform.process.ServiceManager;
 import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.platform.tls.TlsContext;
+import io.redpoll.platform.tls.TlsException;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.peer.PeerServer;
@@ -84,8 +84,8 @@ public final class Sentinel implements AutoCloseable {
             throws IOException, InterruptedException {
         try {
             tls.configure(config.tls());
-        } catch (ConfigException wrong) {
-            throw new IOException(wrong.reason(), wrong);
+        } catch (TlsException wrong) {
+            throw new IOException(wrong.getMessage(), wrong);
         }
         log.configure(config.directives().config().follow(ProcessConfig::of, log::configure));
         var events = new Events(log);

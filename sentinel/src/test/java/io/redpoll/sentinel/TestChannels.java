@@ -1,6 +1,6 @@
 package io.redpoll.sentinel;
 
-import io.redpoll.node.tls.TlsContext;
+import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.sentinel.channel.RpcChannels;

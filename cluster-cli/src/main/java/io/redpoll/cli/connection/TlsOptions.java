@@ -4,11 +4,11 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.redpoll.cli.terminal.OperatorException;
-import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.ConfigFileException;
 import io.redpoll.node.config.ConfigSources;
-import io.redpoll.node.config.TlsConfig;
-import io.redpoll.node.tls.TlsContext;
+import io.redpoll.node.config.TlsDirectives;
+import io.redpoll.platform.tls.TlsContext;
+import io.redpoll.platform.tls.TlsException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;
@@ -99,12 +99,10 @@ final class TlsOptions {
                 "yes");
         try {
             var made = new TlsContext();
-            made.configure(
-                    TlsConfig.read(ConfigSources.read(directives), Path.of("").toAbsolutePath()));
+            made.configure(TlsDirectives.read(
+                    ConfigSources.read(directives), Path.of("").toAbsolutePath()));
             return made;
-        } catch (ConfigException e) {
-            throw new OperatorException(e.reason());
-        } catch (ConfigFileException e) {
+        } catch (TlsException | ConfigFileException e) {
             throw new OperatorException(String.valueOf(e.getMessage()));
         }
     }

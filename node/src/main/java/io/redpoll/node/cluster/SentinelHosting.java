@@ -2,8 +2,8 @@ package io.redpoll.node.cluster;
 
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
-import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.MapCheck;
 import io.redpoll.proto.error.ErrorText;

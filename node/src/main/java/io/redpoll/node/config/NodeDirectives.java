@@ -54,7 +54,7 @@ public final class NodeDirectives {
         return new Settings[] {
             ProcessConfig.ALL,
             ServerConfig.ALL,
-            TlsConfig.ALL,
+            TlsDirectives.ALL,
             KeyspaceDirectives.ALL,
             EncodingConfig.ALL,
             BloomConfig.ALL,
@@ -84,14 +84,14 @@ public final class NodeDirectives {
         }
         StrictConfig.of(config).check();
         int port = config.get(ServerConfig.PORT);
-        if (config.get(ClusterConfig.CLUSTER_ENABLED) && port == 0 && !TlsConfig.isBetweenServers(config)) {
+        if (config.get(ClusterConfig.CLUSTER_ENABLED) && port == 0 && !TlsDirectives.isBetweenServers(config)) {
             throw new ConfigException("port", "a node of a cluster needs port or tls-cluster yes");
         }
         requireDistinctPorts(config);
     }
 
     private static void requireDistinctPorts(Config config) throws ConfigException {
-        var settings = new ArrayList<>(List.of(ServerConfig.PORT, TlsConfig.TLS_PORT, MetricsConfig.METRICS_PORT));
+        var settings = new ArrayList<>(List.of(ServerConfig.PORT, TlsDirectives.TLS_PORT, MetricsConfig.METRICS_PORT));
         if (config.get(ClusterConfig.CLUSTER_ENABLED)) {
             settings.addAll(List.of(ExternalAccessConfig.PORT, ExternalAccessConfig.TLS_PORT));
         }

@@ -19,7 +19,12 @@ public record SentinelDirectives(Config config, Path directory, List<String> wit
             List.of("port " + PORT, "protected-mode no", "busy-poll-microseconds 0");
 
     private static final List<Settings> AREAS = List.of(
-            ProcessConfig.ALL, ServerConfig.ALL, TlsConfig.ALL, AclConfig.ALL, MetricsConfig.ALL, RenamedCommands.ALL);
+            ProcessConfig.ALL,
+            ServerConfig.ALL,
+            TlsDirectives.ALL,
+            AclConfig.ALL,
+            MetricsConfig.ALL,
+            RenamedCommands.ALL);
 
     private static final Set<Setting<?>> ALSO = Set.of(
             SecurityConfig.REQUIREPASS,
@@ -81,7 +86,7 @@ public record SentinelDirectives(Config config, Path directory, List<String> wit
 
     private static void check(Config config, ConfigLines lines) throws ConfigFileException {
         int port = config.get(ServerConfig.PORT);
-        if (port == config.get(TlsConfig.TLS_PORT)) {
+        if (port == config.get(TlsDirectives.TLS_PORT)) {
             throw NodeDirectives.last(lines, Set.of("port", "tls-port"))
                     .wrong(port == 0 ? "a sentinel needs port or tls-port" : "port and tls-port are the same");
         }

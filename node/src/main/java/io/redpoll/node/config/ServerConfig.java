@@ -98,7 +98,7 @@ public record ServerConfig(
     public static ServerConfig of(Config config) {
         return new ServerConfig(
                 config.get(PORT),
-                config.get(TlsConfig.TLS_PORT),
+                config.get(TlsDirectives.TLS_PORT),
                 mainPort(config),
                 config.get(BIND),
                 config.get(PROTECTED_MODE),
@@ -124,8 +124,8 @@ public record ServerConfig(
 
     static int mainPort(Config config) {
         int port = config.get(PORT);
-        int tlsPort = config.get(TlsConfig.TLS_PORT);
-        return port == 0 || (tlsPort != 0 && TlsConfig.isBetweenServers(config)) ? tlsPort : port;
+        int tlsPort = config.get(TlsDirectives.TLS_PORT);
+        return port == 0 || (tlsPort != 0 && TlsDirectives.isBetweenServers(config)) ? tlsPort : port;
     }
 
     private static SettingType<Integer> permissions() {

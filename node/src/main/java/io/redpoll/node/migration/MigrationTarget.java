@@ -1,9 +1,9 @@
 package io.redpoll.node.migration;
 
 import io.netty.buffer.ByteBuf;
-import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.net.HostLookups;
 import io.redpoll.platform.net.OutgoingSocket;
+import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.resp.CommandEncoder;
 import io.redpoll.proto.resp.RespClient;

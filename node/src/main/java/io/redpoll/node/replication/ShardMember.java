@@ -26,7 +26,7 @@ import io.redpoll.node.shard.MasterState;
 import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.node.shard.ShardAssignment;
 import io.redpoll.node.shard.ShardRole;
-import io.redpoll.node.tls.TlsContext;
+import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.ClusterMap;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.redpoll.node.tls.TlsContext;
+import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.cluster.HostAndPort;
 import java.io.IOException;
 import java.net.InetAddress;

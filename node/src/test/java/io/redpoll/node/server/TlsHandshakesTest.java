@@ -19,11 +19,11 @@ import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.netty.util.ReferenceCounted;
 import io.redpoll.node.config.ConfigSources;
-import io.redpoll.node.config.TlsConfig;
+import io.redpoll.node.config.TlsDirectives;
 import io.redpoll.node.session.Sessions;
-import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.process.MemoryCeiling;
 import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Rotates;
 import io.redpoll.testing.TestAuthority;
@@ -69,7 +69,7 @@ class TlsHandshakesTest {
                 "--tls-key-file",
                 own.key().toString()));
         directives.addAll(List.of(more));
-        context.configure(TlsConfig.read(ConfigSources.read(directives), directory));
+        context.configure(TlsDirectives.read(ConfigSources.read(directives), directory));
     }
 
     @AfterEach

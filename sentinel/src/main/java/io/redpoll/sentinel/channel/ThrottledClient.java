@@ -1,8 +1,8 @@
 package io.redpoll.sentinel.channel;
 
-import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.net.HostLookups;
 import io.redpoll.platform.net.OutgoingSocket;
+import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.resp.CommandEncoder;
 import io.redpoll.proto.resp.RespClient;

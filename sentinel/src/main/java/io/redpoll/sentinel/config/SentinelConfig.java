@@ -4,7 +4,8 @@ import io.redpoll.node.config.MetricsConfig;
 import io.redpoll.node.config.ProcessConfig;
 import io.redpoll.node.config.SentinelDirectives;
 import io.redpoll.node.config.ServerConfig;
-import io.redpoll.node.config.TlsConfig;
+import io.redpoll.node.config.TlsDirectives;
+import io.redpoll.platform.tls.TlsConfig;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.sentinel.raft.RaftTiming;
@@ -60,7 +61,7 @@ public record SentinelConfig(
     }
 
     public TlsConfig tls() {
-        return TlsConfig.of(directives.config());
+        return TlsDirectives.of(directives.config());
     }
 
     public MetricsConfig metrics() {

@@ -2,7 +2,7 @@ package io.redpoll.sentinel.discovery;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.Status;
-import io.redpoll.node.tls.TlsContext;
+import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.SentinelEntry;

@@ -1,7 +1,7 @@
 package io.redpoll.sentinel.discovery;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.redpoll.node.tls.TlsContext;
+import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.channel.ThrottledClient;

@@ -12,8 +12,8 @@ import io.netty.resolver.AddressResolver;
 import io.netty.resolver.AddressResolverGroup;
 import io.netty.util.concurrent.EventExecutor;
 import io.redpoll.node.config.ConfigSources;
-import io.redpoll.node.config.TlsConfig;
-import io.redpoll.node.tls.TlsContext;
+import io.redpoll.node.config.TlsDirectives;
+import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.resp.CommandEncoder;
 import io.redpoll.sentinel.state.Directives;
 import io.redpoll.testing.Rotates;
@@ -104,7 +104,7 @@ class RespProbeTest {
         try (var loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
                 var tls = new TlsContext();
                 var server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-            tls.configure(TlsConfig.read(ConfigSources.read(directives), directory));
+            tls.configure(TlsDirectives.read(ConfigSources.read(directives), directory));
             Thread.ofVirtual().start(() -> requestNewKeysAndReply(server, authority.client(own)));
             new RespProbe(
                             new Bootstrap().group(loops).channel(NioSocketChannel.class),

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.node.tls.TlsContext;
+import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.resp.CommandEncoder;
 import java.io.IOException;
 import java.io.InterruptedIOException;

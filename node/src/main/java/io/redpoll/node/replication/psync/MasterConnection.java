@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.shard.Master;
-import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.net.HostLookups;
 import io.redpoll.platform.net.OutgoingSocket;
+import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.resp.CommandEncoder;
 import io.redpoll.proto.resp.RespClient;

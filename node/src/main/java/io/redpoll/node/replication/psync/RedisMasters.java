@@ -11,7 +11,7 @@ import io.redpoll.node.replication.stream.MasterLink;
 import io.redpoll.node.shard.EpochTables;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.NodeIdentity;
-import io.redpoll.node.tls.TlsContext;
+import io.redpoll.platform.tls.TlsContext;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;

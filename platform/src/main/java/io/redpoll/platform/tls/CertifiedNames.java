@@ -1,6 +1,6 @@
-package io.redpoll.node.tls;
+package io.redpoll.platform.tls;
 
-import io.redpoll.node.config.TlsConfig.ClientName;
+import io.redpoll.platform.tls.TlsConfig.ClientName;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import javax.naming.InvalidNameException;

@@ -1,9 +1,10 @@
-package io.redpoll.node.tls;
+package io.redpoll.node.server;
 
 import com.google.common.base.Ascii;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
+import io.redpoll.platform.tls.TlsContext;
 import java.security.cert.X509Certificate;
 import java.util.Comparator;
 import java.util.List;

@@ -1,10 +1,8 @@
-package io.redpoll.node.tls;
+package io.redpoll.platform.tls;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.netty.handler.ssl.JdkSslContext;
-import io.redpoll.node.config.ConfigSources;
-import io.redpoll.node.config.TlsConfig;
 import io.redpoll.testing.TestAuthority;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -25,12 +23,26 @@ class JdkSessionsTest {
     void configure(@TempDir Path directory) throws Exception {
         var authority = new TestAuthority(directory, "authority");
         var own = authority.issue("server");
-        var directives = List.of(
-                "--tls-ciphersuites", "TLS_AES_128_GCM_SHA256",
-                "--tls-cert-file", own.certificate().toString(),
-                "--tls-key-file", own.key().toString(),
-                "--tls-ca-cert-file", authority.certificate().toString());
-        var config = TlsConfig.read(ConfigSources.read(directives), directory);
+        var config = new TlsConfig(
+                0,
+                own.certificate().toString(),
+                own.key().toString(),
+                "",
+                "",
+                "",
+                "",
+                authority.certificate().toString(),
+                "",
+                TlsConfig.Clients.YES,
+                TlsConfig.ClientName.OFF,
+                List.of("TLSv1.2", "TLSv1.3"),
+                "",
+                "TLS_AES_128_GCM_SHA256",
+                false,
+                true,
+                20_480,
+                300,
+                false);
         var certificates = TlsFiles.read(config);
         server = ((JdkSslContext) TlsFiles.serving(config, certificates)).context();
         client = TlsFiles.connecting(config, certificates).context();

@@ -1,4 +1,4 @@
-package io.redpoll.node.tls;
+package io.redpoll.platform.tls;
 
 import java.net.Socket;
 import java.security.Principal;

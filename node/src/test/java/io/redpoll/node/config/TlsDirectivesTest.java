@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class TlsConfigTest {
+class TlsDirectivesTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "key", "tls/server.PEM", "server.key.2", "/run/secrets/tls_key"})
     void clientMayChooseAFileWithAUsualName(String path) throws Exception {
@@ -23,7 +23,7 @@ class TlsConfigTest {
     }
 
     private static String setKeyFile(String path, String... arguments) throws Exception {
-        var config = Config.of(ConfigSources.read(List.of(arguments)), TlsConfig.ALL);
+        var config = Config.of(ConfigSources.read(List.of(arguments)), TlsDirectives.ALL);
         config.set(List.of(new Config.Assignment("tls-key-file", path)));
         return config.text("tls-key-file");
     }

@@ -1,4 +1,4 @@
-package io.redpoll.node.tls;
+package io.redpoll.proto.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -12,9 +12,6 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.redpoll.platform.net.OutgoingSocket;
-import io.redpoll.proto.peer.PeerChannels;
-import io.redpoll.proto.peer.PeerErrors;
-import io.redpoll.proto.peer.PeerLogin;
 import io.redpoll.proto.rpc.GroupRequest;
 import io.redpoll.proto.rpc.PeersGrpc;
 import io.redpoll.testing.Await;

@@ -1,4 +1,4 @@
-package io.redpoll.node.tls;
+package io.redpoll.platform.tls;
 
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;

@@ -1,4 +1,4 @@
-package io.redpoll.node.tls;
+package io.redpoll.platform.tls;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -1,10 +1,8 @@
-package io.redpoll.node.tls;
+package io.redpoll.platform.tls;
 
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import io.redpoll.node.config.ConfigException;
-import io.redpoll.node.config.TlsConfig;
 import java.io.IOException;
 import javax.net.ssl.SSLException;
 
@@ -14,15 +12,6 @@ public final class HttpsContext {
     private static final int SESSIONS_MAX = 64;
 
     private HttpsContext() {}
-
-    /// Refuses settings with which the next start would fail.
-    public static void check(TlsConfig config) throws ConfigException {
-        try {
-            of(config);
-        } catch (IOException e) {
-            throw new ConfigException("Unable to update TLS configuration. " + e.getMessage());
-        }
-    }
 
     /// Reads the certificate and its key.
     ///

@@ -1,4 +1,4 @@
-package io.redpoll.node.tls;
+package io.redpoll.platform.tls;
 
 import io.redpoll.platform.net.IndefiniteLengths;
 import java.nio.charset.StandardCharsets;

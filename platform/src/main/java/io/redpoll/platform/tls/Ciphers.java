@@ -1,4 +1,4 @@
-package io.redpoll.node.tls;
+package io.redpoll.platform.tls;
 
 import com.google.common.base.Ascii;
 import java.util.ArrayList;

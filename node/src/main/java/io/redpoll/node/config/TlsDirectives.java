@@ -1,71 +1,20 @@
 package io.redpoll.node.config;
 
 import com.google.common.base.Ascii;
+import io.redpoll.platform.tls.HttpsContext;
+import io.redpoll.platform.tls.TlsConfig;
+import io.redpoll.platform.tls.TlsConfig.ClientName;
+import io.redpoll.platform.tls.TlsConfig.Clients;
+import io.redpoll.platform.tls.TlsContext;
+import io.redpoll.platform.tls.TlsException;
+import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// Settings of TLS for clients. Relative paths are resolved against `dir`.
-///
-/// @param port `tls-port`: the port on which clients connect with TLS; 0 disables it
-/// @param certificateFile `tls-cert-file`: the server's certificate, with the intermediate certificates
-/// @param keyFile `tls-key-file`: the certificate's private key
-/// @param keyPassword `tls-key-file-pass`: the password of the key file; empty for none
-/// @param clientCertificateFile `tls-client-cert-file`: the certificate for connections to other servers; empty to use
-///     the server's certificate
-/// @param clientKeyFile `tls-client-key-file`: the private key of that certificate
-/// @param clientKeyPassword `tls-client-key-file-pass`: the password of that key file
-/// @param authorityFile `tls-ca-cert-file`: the certificate authorities (CAs) that are trusted for client certificates
-/// @param authorityDirectory `tls-ca-cert-dir`: a directory of such CAs, one per file, named by `openssl rehash`
-/// @param clients `tls-auth-clients`: whether clients must present a certificate
-/// @param clientName `tls-auth-clients-user`: which field of a client's certificate contains its user name
-/// @param protocols `tls-protocols`: the TLS versions, such as `TLSv1.3`
-/// @param ciphers `tls-ciphers`: the ciphers for TLS 1.2 and earlier, in OpenSSL's syntax; empty for the default
-/// @param cipherSuites `tls-ciphersuites`: the cipher suites for TLS 1.3, separated by colons; empty for the default
-/// @param prefersOwnCiphers `tls-prefer-server-ciphers`: whether the server's order of preference counts, not the
-///     client's
-/// @param cachesSessions `tls-session-caching`: whether a client that reconnects may shorten the handshake
-/// @param sessionsMax `tls-session-cache-size`; 0 is unlimited
-/// @param sessionSeconds `tls-session-cache-timeout`
-/// @param isBetweenServers `tls-replication` or `tls-cluster`: whether servers also use mutual TLS with each other
-public record TlsConfig(
-        int port,
-        String certificateFile,
-        String keyFile,
-        String keyPassword,
-        String clientCertificateFile,
-        String clientKeyFile,
-        String clientKeyPassword,
-        String authorityFile,
-        String authorityDirectory,
-        Clients clients,
-        ClientName clientName,
-        List<String> protocols,
-        String ciphers,
-        String cipherSuites,
-        boolean prefersOwnCiphers,
-        boolean cachesSessions,
-        int sessionsMax,
-        int sessionSeconds,
-        boolean isBetweenServers) {
-    /// Whether clients must present a certificate.
-    public enum Clients {
-        NO,
-        YES,
-        OPTIONAL
-    }
-
-    /// The part of a certificate that names a user.
-    public enum ClientName {
-        /// The certificate names no user: the client logs in as usual.
-        OFF,
-        /// The common name of the subject.
-        CN,
-        /// The first alternative name that is a URI.
-        URI
-    }
-
+/// The directives of a [TlsConfig]. Relative paths are resolved against `dir`.
+public final class TlsDirectives {
     private static final List<String> VERSIONS = List.of("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3");
     private static final List<String> VERSIONS_BY_DEFAULT = List.of("TLSv1.2", "TLSv1.3");
 
@@ -105,9 +54,7 @@ public record TlsConfig(
     static final Setting<String> TLS_DH_PARAMS_FILE =
             ALL.text("tls-dh-params-file", "").withoutEffect();
 
-    public TlsConfig {
-        protocols = List.copyOf(protocols);
-    }
+    private TlsDirectives() {}
 
     /// The settings as they are now.
     public static TlsConfig of(Config config) {
@@ -148,6 +95,37 @@ public record TlsConfig(
         return of(Config.of(new ConfigLines(lines.file(), ours), ALL), directory);
     }
 
+    /// Configures TLS, and again after each change of these directives.
+    public static void follow(Config config, TlsContext tls) throws ConfigException {
+        configure(tls, config.follow(TlsDirectives::of, next -> configure(tls, next)));
+    }
+
+    private static void configure(TlsContext tls, TlsConfig settings) throws ConfigException {
+        try {
+            tls.configure(settings);
+        } catch (TlsException e) {
+            throw new ConfigException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /// Refuses a CONFIG REWRITE if the next start would combine settings or files that do not work together.
+    public static void checkNextStart(Config next, TlsContext tls) throws ConfigException {
+        try {
+            tls.check(of(next));
+        } catch (TlsException e) {
+            throw ConfigRewrite.refusal(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /// Refuses settings with which the metrics port would fail at the next start.
+    public static void checkHttps(TlsConfig settings) throws ConfigException {
+        try {
+            HttpsContext.of(settings);
+        } catch (IOException e) {
+            throw new ConfigException("Unable to update TLS configuration. " + e.getMessage());
+        }
+    }
+
     /// Whether a directive concerns TLS.
     private static boolean isDirective(String name) {
         return name.startsWith("tls-");
@@ -155,11 +133,6 @@ public record TlsConfig(
 
     static boolean isBetweenServers(Config config) {
         return config.get(TLS_REPLICATION) || config.get(TLS_CLUSTER);
-    }
-
-    /// Whether certificates are needed.
-    public boolean isEnabled() {
-        return port != 0 || isBetweenServers;
     }
 
     private static List<String> versions(String words) {
@@ -206,11 +179,5 @@ public record TlsConfig(
                     return words;
                 },
                 words -> words);
-    }
-
-    /// Omits the password.
-    @Override
-    public String toString() {
-        return "TlsConfig[port=" + port + ", certificate=" + certificateFile + ", key=" + keyFile + "]";
     }
 }

@@ -1,4 +1,4 @@
-package io.redpoll.node.tls;
+package io.redpoll.platform.tls;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.codec.ByteToMessageDecoder;
@@ -6,14 +6,11 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.OpenSslSessionContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
-import io.redpoll.node.config.ConfigException;
-import io.redpoll.node.config.ConfigRewrite;
-import io.redpoll.node.config.TlsConfig;
-import io.redpoll.node.config.TlsConfig.ClientName;
 import io.redpoll.platform.net.JdkSslHandler;
 import io.redpoll.platform.net.OutgoingSocket;
 import io.redpoll.platform.process.MeasuredHeap;
 import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.tls.TlsConfig.ClientName;
 import java.io.IOException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
@@ -62,8 +59,8 @@ public final class TlsContext implements AutoCloseable {
 
     /// Changes the settings for new connections.
     ///
-    /// @throws ConfigException if they or their files are not valid; then nothing has changed
-    public synchronized void configure(TlsConfig config) throws ConfigException {
+    /// @throws TlsException if they or their files are not valid; then nothing has changed
+    public synchronized void configure(TlsConfig config) throws TlsException {
         if (!config.isEnabled()) {
             isOff = true;
             return;
@@ -81,7 +78,7 @@ public final class TlsContext implements AutoCloseable {
             }
             if (before == null || !before.config().equals(config)) {
                 LOG.log(Level.WARNING, "Failed to configure TLS: {0}", e.getMessage());
-                throw new ConfigException("Unable to update TLS configuration. " + e.getMessage());
+                throw new TlsException("Unable to update TLS configuration. " + e.getMessage(), e);
             }
             next = before;
         }
@@ -96,14 +93,10 @@ public final class TlsContext implements AutoCloseable {
         }
     }
 
-    /// Refuses a CONFIG REWRITE if the next start would combine settings or files that do not work together.
-    public synchronized void checkNextStart(TlsConfig next) throws ConfigException {
+    /// Checks that settings and their files work together, without applying them.
+    public synchronized void check(TlsConfig next) throws TlsException {
         if (next.isEnabled() && (current == null || !current.config().equals(next))) {
-            try {
-                TlsFiles.release(TlsFiles.serving(next, TlsFiles.read(next)));
-            } catch (TlsException e) {
-                throw ConfigRewrite.refusal(String.valueOf(e.getMessage()));
-            }
+            TlsFiles.release(TlsFiles.serving(next, TlsFiles.read(next)));
         }
     }
 
