@@ -206,11 +206,11 @@ def rss_bytes(pid):
     return 0
 
 
-def redpoll():
+def redpoll(home=HOME, name="redpoll"):
     version = subprocess.run(
-        ["git", "-C", str(HOME), "describe", "--always", "--dirty"], capture_output=True, text=True, check=False
+        ["git", "-C", str(home), "describe", "--always", "--dirty"], capture_output=True, text=True, check=False
     ).stdout.strip()
-    return Server("redpoll", version or "?", [str(HOME / "bin" / "redpoll-node"), "--save", ""])
+    return Server(name, version or "?", [str(home / "bin" / "redpoll-node"), "--save", ""])
 
 
 def c_server(name):
@@ -225,10 +225,17 @@ def c_server(name):
 
 
 def chosen(names):
-    """The installed servers of a comma-separated list; prints the missing ones to stderr."""
+    """The installed servers of a comma-separated list; prints the missing ones to stderr.
+
+    A path stands for another built checkout of Redpoll.
+    """
     servers = []
     for name in names.split(","):
-        server = redpoll() if name == "redpoll" else c_server(name)
+        if "/" in name:
+            home = pathlib.Path(name).resolve()
+            server = redpoll(home, home.name)
+        else:
+            server = redpoll() if name == "redpoll" else c_server(name)
         if server is None:
             print("%s-server is not installed: left out" % name, file=sys.stderr)
         else:
