@@ -64,8 +64,7 @@ final class Faults {
     }
 
     /// Cuts off one master after the other, each in the first 50 ms of its epoch or after its first reply. Their
-    /// journals
-    /// diverge, because clients still reach them.
+    /// journals diverge, because clients still reach them.
     private void shortenEpochs() {
         cutOffAlone(anyMachine());
         cluster.onEpoch(master -> {

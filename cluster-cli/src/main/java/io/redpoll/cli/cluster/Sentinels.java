@@ -334,8 +334,7 @@ public final class Sentinels {
     }
 
     /// Sends a change request. Tries the next sentinel only if the current one cannot be reached or refuses the user.
-    /// After a timeout it is
-    /// unknown whether the change was made, and asking another sentinel might make it twice.
+    /// After a timeout it is unknown whether the change was made, and asking another sentinel might make it twice.
     private <T> T change(Function<ControlBlockingStub, T> request, long seconds) {
         var silent = new ArrayList<String>();
         for (var sentinel : addresses) {

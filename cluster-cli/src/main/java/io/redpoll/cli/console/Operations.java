@@ -34,8 +34,7 @@ final class Operations {
     private static final String MIGRATE = "CLUSTER MIGRATESLOTS SLOTSRANGE 0 0 NODE id";
 
     /// The operations may use the console's cluster secret or its login for sentinels. So the console itself checks
-    /// that
-    /// the user may run the commands that have the same effect. SYNC returns all data, as a backup does.
+    /// that the user may run the commands that have the same effect. SYNC returns all data, as a backup does.
     private static final Map<String, List<String>> NEEDED = Map.of(
             "rebalance", List.of(MIGRATE),
             "add", List.of("CLUSTER MEET host 1", "CLUSTER REPLICATE id"),

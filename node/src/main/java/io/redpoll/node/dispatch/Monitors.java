@@ -35,8 +35,7 @@ public final class Monitors {
     }
 
     /// Shows every command to the session from now on, until it ends or is no longer a
-    /// [monitor][Subscriptions#isMonitor()].
-    /// Called on the session's event loop.
+    /// [monitor][Subscriptions#isMonitor()]. Called on the session's event loop.
     synchronized void add(Session session) {
         if (session.subscriptions().isMonitor()) {
             return;

@@ -11,8 +11,7 @@ import java.util.List;
 /// are wrong.
 ///
 /// An accepted file is not changed. It gets a second file, `NAME.accepted`, with its length and checksum, so any
-/// further
-/// change is refused again.
+/// further change is refused again.
 public final class AofEdits {
     private static final String SUFFIX = ".accepted";
 

@@ -40,8 +40,7 @@ final class Spans {
     private int[] free = new int[64];
 
     /// For each region and each span index in it: the size class of the span's blocks plus 1, or 0 for a free span. A
-    /// large
-    /// span has index 0.
+    /// large span has index 0.
     private byte[] owners = new byte[64 * SPANS_PER_REGION];
 
     /// For each region, whether it is being emptied. Read without the monitor: an outdated value only keeps a block

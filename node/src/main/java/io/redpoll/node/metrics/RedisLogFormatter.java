@@ -28,9 +28,8 @@ import java.util.stream.Stream;
 /// Log lines as Redis and Valkey write them, which scripts wait for and parse.
 ///
 /// By default `PID:ROLE date LEVEL message`. The role is one letter: M master, S replica, X sentinel, C while it is
-/// unknown. The
-/// level is one character: `.` debug, `-` verbose, `*` notice, `#` warning. The [other formats][Format] have the same
-/// fields under Valkey's names.
+/// unknown. The level is one character: `.` debug, `-` verbose, `*` notice, `#` warning. The
+/// [other formats][Format] have the same fields under Valkey's names.
 public final class RedisLogFormatter extends Formatter {
     /// The values of `log-format`.
     public enum Format {
