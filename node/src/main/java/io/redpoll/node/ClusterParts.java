@@ -1,6 +1,8 @@
 package io.redpoll.node;
 
+import io.grpc.BindableService;
 import io.redpoll.node.bus.Bus;
+import io.redpoll.node.bus.BusService;
 import io.redpoll.node.cluster.ClusterMeetService;
 import io.redpoll.node.cluster.ControlLink;
 import io.redpoll.node.cluster.FailoverReadiness;
@@ -12,7 +14,6 @@ import io.redpoll.node.cluster.SlotCommands;
 import io.redpoll.node.cluster.SlotOwnership;
 import io.redpoll.node.cluster.SlotState;
 import io.redpoll.node.cluster.TopologyCommands;
-import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.ClusterDownConfig;
@@ -20,24 +21,20 @@ import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ExternalAccessConfig;
 import io.redpoll.node.config.RebalanceConfig;
 import io.redpoll.node.dispatch.KeyWaits;
-import io.redpoll.node.journal.Journal;
-import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.Counters;
+import io.redpoll.node.migration.SlotBalanceService;
 import io.redpoll.node.migration.SlotImportCommands;
 import io.redpoll.node.migration.SlotImports;
 import io.redpoll.node.migration.SlotMigrationCommands;
 import io.redpoll.node.migration.SlotMigrations;
 import io.redpoll.node.migration.SlotReceiver;
 import io.redpoll.node.migration.StaleKeyCleaner;
+import io.redpoll.node.pubsub.Channels;
 import io.redpoll.node.replication.ShardMember;
 import io.redpoll.node.security.PeerRights;
 import io.redpoll.node.security.UserChanges;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.time.MonotonicClock;
-import io.redpoll.platform.tls.TlsContext;
-import io.redpoll.proto.peer.PeerChannels;
-import io.redpoll.proto.peer.PeerServer;
-import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
 import java.nio.file.Path;
@@ -45,7 +42,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The parts that a node has only in cluster mode: the link to the sentinels, the bus, and the slots' owners and
@@ -70,29 +66,25 @@ final class ClusterParts implements AutoCloseable {
     private final ScheduledExecutorService mapThread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("map").daemon().factory());
 
-    /// @param announced this node, as it announces itself to other nodes
     ClusterParts(
-            Config config,
-            NodeEntry announced,
-            PeerChannels peers,
-            PeerServer server,
-            TlsContext tls,
+            Core core,
+            PeerParts peerParts,
             Path directory,
-            ServingState state,
-            Keyspace keyspace,
-            Journal journal,
-            Counters counters,
-            Supplier<CommandTable> commands,
             KeyWaits keyWaits,
             DispatchParts dispatch,
-            ShardMember member,
-            Clock clock) {
-        this.state = state;
-        this.config = config;
-        this.keyspace = keyspace;
-        this.counters = counters;
-        control = new ControlLink(state, announced, ClusterConfig.of(config).sentinels(), peers, directory, mapThread);
-        var sentinels = new SentinelHosting(control, directory, server, peers, tls, MonotonicClock.SYSTEM, mapThread);
+            ReplicationParts replication) {
+        state = core.state();
+        config = core.config();
+        keyspace = core.keyspace();
+        counters = core.counters();
+        var journal = core.journal();
+        var clock = core.clock();
+        var peers = peerParts.channels;
+        var member = replication.member;
+        control = new ControlLink(
+                state, replication.announced, ClusterConfig.of(config).sentinels(), peers, directory, mapThread);
+        var sentinels = new SentinelHosting(
+                control, directory, peerParts.server, peers, peerParts.tls, MonotonicClock.SYSTEM, mapThread);
         keyspace.retain(slot -> state.slots().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
         oldCopies = new StaleKeyCleaner(state, keyspace, dispatch.internalClients);
         slotReceiver = new SlotReceiver(
@@ -114,7 +106,7 @@ final class ClusterParts implements AutoCloseable {
                 state,
                 keyspace,
                 journal,
-                commands,
+                core.commands(),
                 dispatch.pauses,
                 dispatch.longCommands,
                 dispatch.internalClients,
@@ -148,6 +140,29 @@ final class ClusterParts implements AutoCloseable {
                 .needsCost());
     }
 
+    /// Passes each new cluster map to the parts that depend on the role or on the slots.
+    void followMap(ShardMember member, KeyWaits keyWaits, Channels channels) {
+        control.onMap(member::mapChanged);
+        control.onMap(map -> keyWaits.redirectAll());
+        control.onMap(map -> channels.endSubscriptionsOfLostSlots(
+                slot -> map.isOwnShard(slot) || map.stateOf(slot).isImporting()));
+        control.onMap(map -> bus.mapChanged());
+    }
+
+    /// The services that other nodes call only in cluster mode.
+    List<BindableService> services(Channels channels) {
+        return List.of(
+                new BusService(channels),
+                slotReceiver,
+                joining,
+                new SlotBalanceService(
+                        state,
+                        keyspace,
+                        counters,
+                        slotMigrations,
+                        () -> RebalanceConfig.of(config).mode()));
+    }
+
     ControlLink control() {
         return control;
     }
@@ -162,10 +177,6 @@ final class ClusterParts implements AutoCloseable {
 
     StaleKeyCleaner oldCopies() {
         return oldCopies;
-    }
-
-    SlotReceiver slotReceiver() {
-        return slotReceiver;
     }
 
     SlotMigrations slotMigrations() {

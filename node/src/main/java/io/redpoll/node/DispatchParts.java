@@ -41,7 +41,22 @@ final class DispatchParts implements AutoCloseable {
     final InternalClients internalClients;
     final Appliers appliers;
 
+    DispatchParts(Core core, ClientParts clients, ObserverParts observers) {
+        this(
+                core.commands(),
+                core.state(),
+                core.keyspace(),
+                core.journal(),
+                core.clock(),
+                core.counters(),
+                observers.keyWaits,
+                observers.all,
+                clients.accounts.audit(),
+                clients.limits::subscriberBytesMax);
+    }
+
     /// @param commands not called before the first command runs, because some commands need these parts
+    /// @param monitorOutputBytesMax the output limit for clients of MONITOR; 0 for none
     DispatchParts(
             Supplier<CommandTable> commands,
             ServingState state,

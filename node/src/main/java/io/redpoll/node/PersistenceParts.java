@@ -5,14 +5,10 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.JournalDirectives;
-import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.SnapshotConfig;
-import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.DiskReserve;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.journal.TimedDisk;
-import io.redpoll.node.memory.Slab;
-import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.InfoSection;
 import io.redpoll.node.persistence.DiskSpace;
 import io.redpoll.node.persistence.DumpCommands;
@@ -23,13 +19,13 @@ import io.redpoll.node.persistence.Reload;
 import io.redpoll.node.persistence.Rewriter;
 import io.redpoll.node.persistence.Saver;
 import io.redpoll.node.persistence.SnapshotStarter;
+import io.redpoll.node.replay.StoredLibraries;
 import io.redpoll.node.server.Version;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.time.MonotonicClock;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /// The parts that load the keyspace from files and write it to them: the append-only file, its rewrites, and snapshots.
 final class PersistenceParts implements AutoCloseable {
@@ -45,29 +41,26 @@ final class PersistenceParts implements AutoCloseable {
     private final DiskSpace space;
     private final DiskReserve reserve;
 
-    /// @param reserve the reserve that `disk` uses; this object opens and closes it
+    /// Also opens and closes the disk reserve of `storage`.
+    ///
     /// @param fatal called if writing the append-only file fails: no write must be acknowledged after that
     PersistenceParts(
-            Config config,
-            Supplier<String> shardId,
-            KeyspaceConfig keyspaceConfig,
-            ServingState state,
-            Keyspace keyspace,
-            Journal journal,
-            Clock clock,
+            Core core,
+            StorageParts storage,
             DispatchParts dispatch,
-            Disk disk,
-            DiskReserve reserve,
-            Slab slab,
+            StoredLibraries libraries,
             Consumer<IOException> fatal) {
-        this.config = config;
-        this.state = state;
-        this.keyspace = keyspace;
-        this.journal = journal;
         this.dispatch = dispatch;
-        this.reserve = reserve;
+        config = core.config();
+        state = core.state();
+        keyspace = core.keyspace();
+        journal = core.journal();
+        reserve = storage.reserve;
+        var clock = core.clock();
+        var disk = storage.disk;
+        var keyspaceConfig = storage.keyspaceConfig;
         recovery = new Recovery(
-                shardId,
+                storage.identity::shardId,
                 JournalDirectives.of(config),
                 () -> SnapshotConfig.of(config),
                 new TimedDisk(disk, dispatch.logs.latency, () -> journal.fsync() == JournalConfig.Fsync.ALWAYS),
@@ -76,7 +69,8 @@ final class PersistenceParts implements AutoCloseable {
                 journal,
                 clock,
                 dispatch.appliers,
-                () -> new Keyspace(keyspaceConfig, slab, clock),
+                libraries,
+                () -> new Keyspace(keyspaceConfig, storage.slab, clock),
                 fatal);
         snapshots = new SnapshotStarter(keyspace, journal.file());
         rewriter = new Rewriter(
@@ -92,15 +86,15 @@ final class PersistenceParts implements AutoCloseable {
                 () -> SnapshotConfig.of(config),
                 keyspaceConfig::policy,
                 recovery::position,
-                () -> recovery.libraries().texts(),
+                libraries::texts,
                 Version.REDIS_VERSION,
                 disk,
                 keyspace,
                 snapshots,
                 clock,
                 MonotonicClock.SYSTEM,
-                state);
-        saver.suspendWhile(recovery.missingWrites()::isDataLost);
+                state,
+                recovery.missingWrites()::isDataLost);
         space = new DiskSpace(() -> JournalDirectives.of(config).directory(), MonotonicClock.SYSTEM);
         config.follow(SnapshotConfig::of, next -> saver.updateWriteRestriction());
         config.follow(JournalDirectives::of, next -> {

@@ -1,13 +1,10 @@
 package io.redpoll.node;
 
 import io.redpoll.node.command.Family;
-import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ScriptConfig;
 import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.dispatch.LongCommands;
-import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.persistence.FunctionPayload;
-import io.redpoll.node.persistence.Recovery;
 import io.redpoll.node.scripting.EvalCommands;
 import io.redpoll.node.scripting.FunctionCommands;
 import io.redpoll.node.scripting.Functions;
@@ -15,7 +12,6 @@ import io.redpoll.node.scripting.LibraryStorage;
 import io.redpoll.node.scripting.ScriptCache;
 import io.redpoll.node.scripting.Scripts;
 import java.util.List;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
 
 /// The parts that run Lua scripts and functions.
@@ -26,24 +22,24 @@ final class ScriptingParts implements AutoCloseable {
     private final EvalCommands evalCommands;
     private final FunctionCommands functionCommands;
 
-    /// @param recovery saves the functions and loads them
-    ScriptingParts(
-            Config config,
-            LongCommands longCommands,
-            Counters counters,
-            Recovery recovery,
-            ScheduledExecutorService timer) {
+    ScriptingParts(Core core, LongCommands longCommands) {
+        var config = core.config();
+        var timer = core.timer();
         scripts = new Scripts(
                 longCommands,
                 timer,
                 () -> ScriptConfig.of(config).busyReplyMs(),
                 ServerConfig.dialect(config).redisVersion());
-        cache = new ScriptCache(counters.evictedScripts);
+        cache = new ScriptCache(core.counters().evictedScripts);
         LongSupplier memoryBytesMax = () -> ScriptConfig.of(config).memoryBytesMax();
         evalCommands = new EvalCommands(scripts, cache, memoryBytesMax);
         functionCommands = new FunctionCommands(
                 scripts, functions, FunctionPayload::write, FunctionPayload::read, memoryBytesMax, timer);
-        recovery.libraries(new LibraryStorage(scripts, functions));
+    }
+
+    /// Saves the libraries of functions in snapshots, and loads them.
+    LibraryStorage libraries() {
+        return new LibraryStorage(scripts, functions);
     }
 
     Scripts scripts() {

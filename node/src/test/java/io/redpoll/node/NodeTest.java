@@ -9,7 +9,7 @@ class NodeTest {
     /// WAIT with a timeout of an hour usually ends after a millisecond.
     @Test
     void timeoutsThatWereCancelledTakeNoMemory() {
-        try (var timer = Node.newTimer("timer")) {
+        try (var timer = PeriodicParts.newTimer("timer")) {
             for (int i = 0; i < 1_000; i++) {
                 timer.schedule(() -> {}, 1, TimeUnit.HOURS).cancel(false);
             }

@@ -126,12 +126,11 @@ public final class Sentinel implements AutoCloseable {
         }
         plane.group().listen(logins);
         try {
-            resp = new SentinelRespServer(config, plane, peerServer, tls, events, Sentinel::beginExit);
+            resp = new SentinelRespServer(config, plane, peerServer, tls, events, loops, Sentinel::beginExit);
         } catch (IOException wrong) {
             plane.close();
             throw wrong;
         }
-        resp.watch(loops);
         creation = clusterCreation(config, events);
         knownReplicas = Thread.ofVirtual()
                 .name("known replicas")

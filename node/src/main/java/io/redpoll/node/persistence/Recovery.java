@@ -68,7 +68,7 @@ public final class Recovery implements AutoCloseable {
     private final Appliers appliers;
     private final Journal journal;
     private final MissingWrites missing = new MissingWrites();
-    private StoredLibraries libraries = StoredLibraries.NONE;
+    private final StoredLibraries libraries;
     private final RdbPositions positions;
 
     /// The journal position at the end of an outdated log. It is -1 if the node has not started from one.
@@ -101,6 +101,7 @@ public final class Recovery implements AutoCloseable {
             Journal journal,
             Clock clock,
             Appliers appliers,
+            StoredLibraries libraries,
             Supplier<Keyspace> keyspaces,
             Consumer<IOException> fatal) {
         this.shardId = shardId;
@@ -111,6 +112,7 @@ public final class Recovery implements AutoCloseable {
         this.keyspace = keyspace;
         this.clock = clock;
         this.appliers = appliers;
+        this.libraries = libraries;
         this.journal = journal;
         this.positions = new RdbPositions(journal, () -> state.slots().self() + "/" + shardId.get());
         this.keyspaces = keyspaces;
@@ -643,11 +645,7 @@ public final class Recovery implements AutoCloseable {
         return loadedCommands;
     }
 
-    /// Sets how libraries of functions are saved and loaded. They are at the beginning of every snapshot.
-    public void libraries(StoredLibraries stored) {
-        libraries = stored;
-    }
-
+    /// Saves and loads the libraries of functions. They are at the beginning of every snapshot.
     public StoredLibraries libraries() {
         return libraries;
     }

@@ -89,13 +89,13 @@ public final class Saver implements AutoCloseable {
     private final Clock clock;
     private final MonotonicClock time;
     private final ServingState state;
+    private final BooleanSupplier isSuspended;
     private final ExecutorService background = Executors.newThreadPerTaskExecutor(
             Thread.ofPlatform().name("save").daemon().factory());
 
     /// Whether a thread waits to begin a scheduled save. It goes on waiting if the save is cancelled.
     private final AtomicBoolean isAwaitingTurn = new AtomicBoolean();
 
-    private volatile BooleanSupplier isSuspended = () -> false;
     private volatile boolean running;
     private volatile boolean scheduled;
     private volatile boolean cancelled;
@@ -113,6 +113,7 @@ public final class Saver implements AutoCloseable {
     /// @param position the journal position at the moment of the snapshot; see [Recovery#position()]
     /// @param libraries source texts of the libraries of functions at that moment
     /// @param redisVersion the server version that is written into files
+    /// @param isSuspended while true, only an explicit command replaces the file
     public Saver(
             Supplier<SnapshotConfig> config,
             Supplier<EvictionPolicy> policy,
@@ -124,7 +125,8 @@ public final class Saver implements AutoCloseable {
             SnapshotStarter cuts,
             Clock clock,
             MonotonicClock time,
-            ServingState state) {
+            ServingState state,
+            BooleanSupplier isSuspended) {
         this.config = config;
         this.policy = policy;
         this.position = position;
@@ -136,6 +138,7 @@ public final class Saver implements AutoCloseable {
         this.clock = clock;
         this.time = time;
         this.state = state;
+        this.isSuspended = isSuspended;
         this.lastSavedMs = clock.nowMs();
         this.lastSavedNs = time.nowNs();
     }
@@ -143,11 +146,6 @@ public final class Saver implements AutoCloseable {
     /// Called after loading, because loaded data does not count as changed.
     public void loaded() {
         changesSaved = keyspace.changes();
-    }
-
-    /// While the condition holds, only an explicit command replaces the file.
-    public void suspendWhile(BooleanSupplier condition) {
-        isSuspended = condition;
     }
 
     /// Begins a snapshot if one is due by `save`. Called periodically.

@@ -58,13 +58,15 @@ public final class RespServer implements AutoCloseable {
     private final Listeners externalTlsListeners;
 
     /// @param tls the TLS settings for clients of `tls-port`
+    /// @param watch monitors the event loops, including that of the listening sockets
     public RespServer(
             ServerLimits limits,
             int loopCount,
             Sessions sessions,
             ReplyGate gate,
             TlsContext tls,
-            Supplier<Runner> runners) {
+            Supplier<Runner> runners,
+            LoopWatch watch) {
         this.limits = limits;
         this.sessions = sessions;
         this.gate = gate;
@@ -90,6 +92,8 @@ public final class RespServer implements AutoCloseable {
         this.externalTlsListeners =
                 new Listeners(acceptor, loops, sockets, "cluster-external-tls-port", external(encrypted));
         new ClientLimitEnforcer(sessions, handshakes, acceptor).start();
+        watch.add(loops);
+        watch.add(acceptor);
     }
 
     private static Consumer<Channel> external(Consumer<Channel> accept) {
@@ -215,12 +219,6 @@ public final class RespServer implements AutoCloseable {
     /// The port for clients with TLS; 0 if there is none.
     public int tlsPort() {
         return tlsListeners.port();
-    }
-
-    /// Begins to monitor the event loops, including that of the listening sockets.
-    public void watch(LoopWatch watch) {
-        watch.add(loops);
-        watch.add(acceptor);
     }
 
     /// Makes each event loop free its cached memory soon.

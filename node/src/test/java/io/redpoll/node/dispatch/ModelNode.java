@@ -58,6 +58,7 @@ import io.redpoll.node.persistence.RespSnapshotEncoder;
 import io.redpoll.node.persistence.Rewriter;
 import io.redpoll.node.persistence.SnapshotStarter;
 import io.redpoll.node.replay.Replay;
+import io.redpoll.node.replay.StoredLibraries;
 import io.redpoll.node.server.SelectCommands;
 import io.redpoll.node.session.DiscardingConnection;
 import io.redpoll.node.session.Session;
@@ -151,6 +152,7 @@ public final class ModelNode implements AutoCloseable {
                 journal,
                 () -> nowMs,
                 dispatch.appliers(),
+                StoredLibraries.NONE,
                 () -> keyspace,
                 error -> {});
         rewriter = new Rewriter(

@@ -23,6 +23,7 @@ import io.redpoll.node.journal.Frame;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.journal.MemoryDisk;
 import io.redpoll.node.memory.Slab;
+import io.redpoll.node.replay.StoredLibraries;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Await;
@@ -79,6 +80,7 @@ class RewriterTest {
                 journal,
                 () -> nowMs,
                 dispatch.appliers(),
+                StoredLibraries.NONE,
                 this::newKeyspace,
                 fatalErrors::add);
     }

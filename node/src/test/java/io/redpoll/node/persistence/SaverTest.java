@@ -49,7 +49,8 @@ class SaverTest {
             new SnapshotStarter(keyspace, journal.file()),
             () -> nowMs,
             () -> elapsedNs,
-            state);
+            state,
+            () -> false);
 
     SaverTest() throws ConfigFileException {
         dispatch.commands(CommandTable.of(new StringCommands(() -> 512L << 20)));

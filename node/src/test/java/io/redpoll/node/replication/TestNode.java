@@ -40,6 +40,7 @@ import io.redpoll.node.persistence.Recovery;
 import io.redpoll.node.persistence.Rewriter;
 import io.redpoll.node.persistence.Saver;
 import io.redpoll.node.persistence.SnapshotStarter;
+import io.redpoll.node.replay.StoredLibraries;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.replication.stream.MasterLink;
 import io.redpoll.node.security.AclLog;
@@ -55,6 +56,7 @@ import io.redpoll.node.server.UpgradeCommands;
 import io.redpoll.node.session.Sessions;
 import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.platform.net.LoopWatch;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.peer.PeerChannels;
@@ -142,6 +144,7 @@ public final class TestNode implements AutoCloseable {
                     journal,
                     clock,
                     dispatch.appliers(),
+                    StoredLibraries.NONE,
                     () -> new Keyspace(keyspaceConfig, slab, clock),
                     Throwable::printStackTrace);
             var cuts = new SnapshotStarter(keyspace, journal.file());
@@ -166,7 +169,8 @@ public final class TestNode implements AutoCloseable {
                     cuts,
                     clock,
                     MonotonicClock.SYSTEM,
-                    state);
+                    state,
+                    () -> false);
             member = new ShardMember(
                     identity,
                     new ShardMember.Address("127.0.0.1", port, port),
@@ -239,7 +243,8 @@ public final class TestNode implements AutoCloseable {
                     sessions,
                     member.gate(),
                     new TlsContext(),
-                    dispatch::dispatcher);
+                    dispatch::dispatcher,
+                    new LoopWatch(MonotonicClock.SYSTEM));
             server.listen(serverConfig);
             channel = peers.to("127.0.0.1", port).build();
             shard = ShardGrpc.newBlockingStub(channel);

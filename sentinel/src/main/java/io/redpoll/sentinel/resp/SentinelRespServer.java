@@ -99,6 +99,7 @@ public final class SentinelRespServer implements AutoCloseable {
             PeerServer peerServer,
             TlsContext tls,
             Events events,
+            LoopWatch loops,
             Runnable shutdown)
             throws IOException {
         this.peerServer = peerServer;
@@ -133,7 +134,13 @@ public final class SentinelRespServer implements AutoCloseable {
                 new SentinelCommands(plane, config, hosts),
                 () -> plane.group().state().shards().stream().map(Shard::name).toList());
         server = new RespServer(
-                limits, LOOPS, sessions, ReplyGate.OPEN, tls, () -> new SentinelRunner(table, clock, accounts.audit()));
+                limits,
+                LOOPS,
+                sessions,
+                ReplyGate.OPEN,
+                tls,
+                () -> new SentinelRunner(table, clock, accounts.audit()),
+                loops);
         follow(plane);
     }
 
@@ -217,11 +224,6 @@ public final class SentinelRespServer implements AutoCloseable {
     /// The notification and reconfiguration scripts that run or wait.
     List<ScriptQueue.Pending> pendingScripts() {
         return scripts.pending();
-    }
-
-    /// Begins to monitor the event loops.
-    public void watch(LoopWatch watch) {
-        server.watch(watch);
     }
 
     @Override

@@ -1,0 +1,100 @@
+package io.redpoll.node;
+
+import io.redpoll.node.cluster.ClusterSection;
+import io.redpoll.node.config.ClusterConfig;
+import io.redpoll.node.config.JournalDirectives;
+import io.redpoll.node.config.MonitoringConfig;
+import io.redpoll.node.config.ProcessConfig;
+import io.redpoll.node.config.ServerConfig;
+import io.redpoll.node.introspection.CommandStatsSection;
+import io.redpoll.node.introspection.LatencyStatsSection;
+import io.redpoll.node.introspection.MemoryFacts;
+import io.redpoll.node.introspection.MemorySection;
+import io.redpoll.node.metrics.InfoSection;
+import io.redpoll.node.replication.ShardMember;
+import io.redpoll.node.server.ClientsSection;
+import io.redpoll.node.server.CpuSection;
+import io.redpoll.node.server.ErrorsSection;
+import io.redpoll.node.server.Info;
+import io.redpoll.node.server.KeyspaceSection;
+import io.redpoll.node.server.ModulesSection;
+import io.redpoll.node.server.NodeHelloInfo;
+import io.redpoll.node.server.RespServer;
+import io.redpoll.node.server.ServerSection;
+import io.redpoll.node.server.StatsSection;
+import io.redpoll.node.server.TlsSection;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The parts that describe a node to its clients: INFO with its sections, HELLO and MEMORY.
+final class InfoParts {
+    final NodeHelloInfo hello;
+    final MemoryFacts memory;
+    final StatsSection stats;
+    final Info sections;
+
+    /// @param cluster null if cluster mode is off
+    /// @param server not called before the first command runs, because the server is created last
+    InfoParts(
+            Core core,
+            PeerParts peers,
+            StorageParts storage,
+            ClientParts clients,
+            ObserverParts observers,
+            ScriptingParts scripting,
+            PersistenceParts persistence,
+            MaintenanceParts maintenance,
+            ShardMember member,
+            @Nullable ClusterParts cluster,
+            Supplier<RespServer> server) {
+        var config = core.config();
+        hello = new NodeHelloInfo(
+                ServerConfig.dialect(config),
+                core.state(),
+                member::isShownAsMaster,
+                () -> ClusterConfig.availabilityZone(config));
+        memory = new MemoryFacts(core.keyspace(), clients.sessions, core.journal());
+        stats = new StatsSection(
+                core.counters(),
+                clients.sessions,
+                clients.accounts.log(),
+                clients.channels,
+                observers.tracking,
+                () -> new StatsSection.Synchronizations(
+                        member.replicas().fullSyncs(),
+                        member.replicas().partialSyncs(),
+                        member.replicas().refusedPartialSyncs()),
+                maintenance.defragmenter::statistics);
+        sections = new Info(List.<InfoSection>of(
+                new ServerSection(
+                        core.clock(),
+                        hello,
+                        () -> server.get().port(),
+                        () -> server.get().listeners(),
+                        ProcessConfig.of(config).supervised(),
+                        config.file()),
+                new ClientsSection(clients.sessions, clients.limits, observers.keyWaits, observers.all.watches()),
+                new MemorySection(
+                        memory,
+                        storage.keyspaceConfig,
+                        scripting.cache(),
+                        scripting.functions(),
+                        core.keyspace(),
+                        maintenance.defragmenter),
+                persistence.section(),
+                stats,
+                member.infoSection(() -> JournalDirectives.of(config)),
+                new TlsSection(peers.tls, core.clock()),
+                new CpuSection(),
+                new ModulesSection(),
+                new CommandStatsSection(core.commands(), core.counters()),
+                new ErrorsSection(core.counters()),
+                new LatencyStatsSection(core.commands(), core.counters(), () -> MonitoringConfig.of(config)),
+                new ClusterSection(
+                        core.state(),
+                        () -> cluster == null ? 0 : cluster.bus().links(),
+                        () -> cluster == null ? 0 : cluster.bus().dropped()),
+                new KeyspaceSection(core.keyspace())));
+    }
+}

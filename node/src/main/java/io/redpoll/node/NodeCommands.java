@@ -1,0 +1,135 @@
+package io.redpoll.node;
+
+import io.redpoll.node.cluster.ClusterCommands;
+import io.redpoll.node.cluster.SlotState;
+import io.redpoll.node.command.CommandTable;
+import io.redpoll.node.command.Family;
+import io.redpoll.node.config.BloomConfig;
+import io.redpoll.node.config.Config;
+import io.redpoll.node.config.RenamedCommands;
+import io.redpoll.node.config.ReplicationConfig;
+import io.redpoll.node.config.SecurityConfig;
+import io.redpoll.node.dispatch.MonitorCommands;
+import io.redpoll.node.dispatch.TransactionCommands;
+import io.redpoll.node.family.ClusterScanCommands;
+import io.redpoll.node.family.ConfigCommands;
+import io.redpoll.node.family.DataFamilies;
+import io.redpoll.node.family.LolwutCommands;
+import io.redpoll.node.introspection.DebugCommands;
+import io.redpoll.node.introspection.HotKeysCommands;
+import io.redpoll.node.introspection.LatencyCommands;
+import io.redpoll.node.introspection.MemoryCommands;
+import io.redpoll.node.introspection.SlowlogCommands;
+import io.redpoll.node.migration.MigrateCommands;
+import io.redpoll.node.pubsub.PubSubCommands;
+import io.redpoll.node.pubsub.TrackingCommands;
+import io.redpoll.node.security.AclCommands;
+import io.redpoll.node.server.ClientCommands;
+import io.redpoll.node.server.ClientPauseCommands;
+import io.redpoll.node.server.CommandCommands;
+import io.redpoll.node.server.ConnectionCommands;
+import io.redpoll.node.server.ModuleCommands;
+import io.redpoll.node.server.SelectCommands;
+import io.redpoll.node.server.ServerCommands;
+import io.redpoll.node.server.Shutdown;
+import io.redpoll.node.server.UpgradeCommands;
+import io.redpoll.node.server.Version;
+import io.redpoll.platform.time.MonotonicClock;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Creates the command table of a data node from all families of commands.
+final class NodeCommands {
+    private NodeCommands() {}
+
+    /// @param cluster null if cluster mode is off
+    /// @throws IOException if a `rename-command` directive is invalid
+    static CommandTable table(
+            Core core,
+            PeerParts peers,
+            StorageParts storage,
+            ClientParts clients,
+            ObserverParts observers,
+            DispatchParts dispatch,
+            ScriptingParts scripting,
+            PersistenceParts persistence,
+            MaintenanceParts maintenance,
+            ReplicationParts replication,
+            @Nullable ClusterParts cluster,
+            InfoParts info,
+            AclParts acl,
+            Shutdown shutdown)
+            throws IOException {
+        var config = core.config();
+        var state = core.state();
+        var keyspace = core.keyspace();
+        var users = clients.accounts.users();
+        var families = new ArrayList<>(DataFamilies.make(
+                keyspace::databases,
+                storage.keyspaceConfig,
+                () -> BloomConfig.of(config),
+                clients.limits::argumentBytesMax,
+                state::isClusterEnabled));
+        families.addAll(List.of(
+                new ClusterScanCommands(
+                        state::isClusterEnabled,
+                        slot -> state.slots().isServed(slot),
+                        slot -> state.slots().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY),
+                new TransactionCommands(),
+                new PubSubCommands(clients.channels, cluster == null ? replication.broadcast : cluster.bus()),
+                new TrackingCommands(observers.tracking, clients.sessions),
+                new ClusterCommands(state, replication.announced, keyspace, core.journal()::end),
+                new ConnectionCommands(
+                        users,
+                        session -> {
+                            clients.channels.unsubscribeAll(session);
+                            observers.tracking.end(session);
+                        },
+                        info.hello),
+                new UpgradeCommands(peers.server, acl.peerRights),
+                new SelectCommands(keyspace, state),
+                new ClientCommands(clients.sessions, users, keyspace.databases(), storage.keyspaceConfig::isImporting),
+                new AclCommands(users, clients.accounts.log(), acl.changes, core.commands()),
+                new ClientPauseCommands(dispatch.pauses, MonotonicClock.SYSTEM, core.timer()),
+                new ModuleCommands(),
+                new ServerCommands(info.sections, keyspace, core.clock(), shutdown),
+                new CommandCommands(core.commands()),
+                new LolwutCommands("Redpoll " + Version.VERSION + ", Redis ver. " + Version.REDIS_VERSION),
+                new MonitorCommands(dispatch.monitors),
+                new SlowlogCommands(dispatch.logs),
+                new HotKeysCommands(dispatch.logs.hotKeys, state, core.clock()),
+                new LatencyCommands(dispatch.logs.latency, core.counters(), core.clock(), core.commands()),
+                new MemoryCommands(info.memory, keyspace, maintenance.defragmenter),
+                new DebugCommands(
+                        () -> SecurityConfig.of(config).debugCommand(),
+                        keyspace,
+                        dispatch.internalClients,
+                        dispatch.scriptsMayDebug,
+                        maintenance.expirer,
+                        persistence.reload()),
+                new ConfigCommands(config, core.counters()::reset),
+                new MigrateCommands(replication.migrator, state::masterPeriod)));
+        families.addAll(replication.member.commands(
+                master -> ReplicationConfig.note(config, () -> master),
+                cluster == null ? null : cluster.control(),
+                cluster == null ? otherKeys -> null : cluster::deleteOldCopies));
+        families.addAll(persistence.commands());
+        families.addAll(scripting.commands());
+        if (cluster != null) {
+            families.addAll(cluster.commands());
+        }
+        return renamedTable(families, config);
+    }
+
+    private static CommandTable renamedTable(List<Family> families, Config config) throws IOException {
+        var table = CommandTable.of(families.toArray(Family[]::new));
+        try {
+            table.rename(RenamedCommands.of(config).newNames());
+        } catch (IllegalArgumentException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        return table;
+    }
+}

@@ -1,0 +1,26 @@
+package io.redpoll.node;
+
+import io.redpoll.node.bus.Publications;
+import io.redpoll.node.config.ClusterConfig;
+import io.redpoll.node.config.Config;
+import io.redpoll.node.replication.WatchingSentinels;
+import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.platform.tls.TlsContext;
+import io.redpoll.proto.peer.PeerChannels;
+import io.redpoll.proto.peer.PeerServer;
+
+/// The parts that connect a node with other nodes and with sentinels, and the TLS settings of all connections.
+final class PeerParts {
+    final TlsContext tls = new TlsContext();
+
+    /// Nodes never send a larger message than a publication that waits for a replica.
+    final PeerServer server = new PeerServer(Publications.WAITING_BYTES_MAX + (64 << 10));
+
+    final PeerChannels channels;
+    final WatchingSentinels sentinels;
+
+    PeerParts(Config config) {
+        channels = new PeerChannels(() -> ClusterConfig.login(config), tls::toServers);
+        sentinels = new WatchingSentinels(MonotonicClock.SYSTEM);
+    }
+}

@@ -1,0 +1,102 @@
+package io.redpoll.node;
+
+import io.redpoll.node.bus.BusService;
+import io.redpoll.node.cluster.NodeAnnouncement;
+import io.redpoll.node.config.ClusterConfig;
+import io.redpoll.node.config.Config;
+import io.redpoll.node.config.ReplicationConfig;
+import io.redpoll.node.config.StrictConfig;
+import io.redpoll.node.migration.KeyMigrator;
+import io.redpoll.node.replication.ReplicaBroadcast;
+import io.redpoll.node.replication.ShardMember;
+import io.redpoll.node.replication.stream.LocalData;
+import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.proto.rpc.NodeEntry;
+import java.io.IOException;
+
+/// The parts that send data to other nodes and receive it from them: replication within the shard, and MIGRATE.
+final class ReplicationParts {
+    /// This node, as it announces itself to other nodes.
+    final NodeEntry announced;
+
+    final ShardMember member;
+    final KeyMigrator migrator;
+
+    /// Sends published messages to the replicas.
+    final ReplicaBroadcast broadcast;
+
+    /// @throws IOException if the address to announce cannot be determined
+    ReplicationParts(
+            Core core,
+            PeerParts peers,
+            StorageParts storage,
+            ClientParts clients,
+            ObserverParts observers,
+            DispatchParts dispatch,
+            PersistenceParts persistence,
+            MaintenanceParts maintenance)
+            throws IOException {
+        var config = core.config();
+        var identity = storage.identity;
+        announced = announcement(config, identity.nodeId(), storage.stateDirectory);
+        var data = new LocalData(
+                core.state(),
+                core.keyspace(),
+                core.journal(),
+                core.clock(),
+                core.commands(),
+                dispatch.dispatchers,
+                dispatch.appliers,
+                observers.all,
+                observers.keyWaits,
+                dispatch.pauses,
+                dispatch.evictions,
+                maintenance.expirer,
+                persistence.snapshots(),
+                persistence.recovery(),
+                persistence.rewriter(),
+                persistence.saver(),
+                MonotonicClock.SYSTEM);
+        member = new ShardMember(
+                identity,
+                new ShardMember.Address(announced.getHost(), announced.getPort(), announced.getPeerPort()),
+                peers.channels,
+                peers.tls,
+                data,
+                clients.sessions,
+                () -> ReplicationConfig.of(config),
+                storage.stateDirectory.path(),
+                storage.disk,
+                storage.random,
+                core.timer(),
+                peers.sentinels,
+                () -> core.state().slots().shardOfNode(identity.nodeId()) != null || !peers.sentinels.isEmpty());
+        member.onRoleSaved(master -> Thread.startVirtualThread(() -> ReplicationConfig.note(config, master)));
+        config.afterRewrite(_ -> member.configurationRewritten(ReplicationConfig.isMasterSetOutsideFile(config)));
+        member.requireLease(config.follow(now -> ClusterConfig.of(now).nodeTimeoutMs() > 0, member::requireLease));
+        migrator = new KeyMigrator(
+                core.state(),
+                dispatch.keysInTransit,
+                dispatch.internalClients,
+                peers.channels,
+                peers.tls,
+                core.timer());
+        config.follow(ReplicationConfig::of, next -> member.applyServingLimits());
+        member.configure(config.follow(StrictConfig::of, next -> {
+            next.check();
+            member.configure(next);
+        }));
+        broadcast = member.broadcast();
+        member.onPublication(message -> BusService.deliverFromMaster(clients.channels, message, broadcast::forward));
+    }
+
+    private static NodeEntry announcement(Config config, String nodeId, StateDirectory stateDirectory)
+            throws IOException {
+        try {
+            return NodeAnnouncement.of(config, nodeId, stateDirectory.path());
+        } catch (IOException e) {
+            stateDirectory.close();
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,49 @@
+package io.redpoll.node;
+
+import io.redpoll.node.config.Config;
+import io.redpoll.node.config.JournalDirectives;
+import io.redpoll.node.config.KeyspaceConfig;
+import io.redpoll.node.config.KeyspaceDirectives;
+import io.redpoll.node.journal.Disk;
+import io.redpoll.node.journal.DiskReserve;
+import io.redpoll.node.journal.Journal;
+import io.redpoll.node.journal.ReservingDisk;
+import io.redpoll.node.memory.Slab;
+import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.shard.NodeIdentity;
+import io.redpoll.node.store.Keyspace;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+
+/// The parts that hold a node's data: the keyspace, the journal, the disk, and the directory with the node's identity.
+final class StorageParts {
+    final Slab slab;
+    final KeyspaceConfig keyspaceConfig;
+    final Keyspace keyspace;
+    final Journal journal;
+
+    /// The value of `dir` at the start.
+    final Path dataDirectory;
+
+    final DiskReserve reserve;
+    final Disk disk;
+    final SecureRandom random;
+    final StateDirectory stateDirectory;
+    final NodeIdentity identity;
+
+    /// @throws IOException if the node's directory cannot be used
+    StorageParts(Config config, Disk device, Slab slab, Clock clock) throws IOException {
+        this.slab = slab;
+        keyspaceConfig = KeyspaceDirectives.follow(config);
+        keyspace = new Keyspace(keyspaceConfig, slab, clock);
+        var journalConfig = JournalDirectives.of(config);
+        journal = new Journal(journalConfig);
+        dataDirectory = journalConfig.directory();
+        reserve = new DiskReserve(device, journal.file());
+        disk = new ReservingDisk(device, reserve);
+        random = new SecureRandom();
+        stateDirectory = StateDirectory.open(config);
+        identity = NodeIdentity.open(stateDirectory.path(), disk, random);
+    }
+}
