@@ -290,7 +290,8 @@ public final class Node implements AutoCloseable {
     /// What the node is doing while it starts or shuts down; empty while it serves.
     String progress() {
         if (state.is(ServingState.LOADING)) {
-            return "Loading %.0f %%".formatted(persistence.recovery().progress().percent());
+            return "Loading %.0f %%"
+                    .formatted(persistence.recovery().loader().progress().percent());
         }
         return shutdown.isInProgress() ? "Ending" : "";
     }

@@ -44,11 +44,11 @@ final class NodeMetrics implements MultiCollector {
         scrape.add(
                 "redpoll_undone_bytes_total",
                 "Bytes of writes that were undone, because the next master of the shard never received them.",
-                recovery.undoneBytes());
+                recovery.reloader().undoneBytes());
         scrape.add(
                 "redpoll_journal_unsynced_bytes",
                 "Bytes of writes that are not on the disk yet; 0 without an append-only file.",
-                recovery.isAppendOnly()
+                recovery.file().isAppendOnly()
                         ? Math.max(0, journal.end() - journal.file().durable())
                         : 0);
         scrape.add(

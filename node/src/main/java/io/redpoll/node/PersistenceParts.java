@@ -99,11 +99,11 @@ final class PersistenceParts implements AutoCloseable {
         config.follow(SnapshotConfig::of, next -> saver.updateWriteRestriction());
         config.follow(JournalDirectives::of, next -> {
             journal.configure(next);
-            recovery.configure(next);
+            recovery.file().configure(next);
             reserve.configure(next);
             rewriter.requestIfDue();
         });
-        config.checkRewrite(_ -> recovery.requireFileInDirectory());
+        config.checkRewrite(_ -> recovery.file().requireFileInDirectory());
     }
 
     /// Reserves disk space. Called after loading, which may need the space itself, and before the first write.

@@ -35,7 +35,7 @@ public final class PersistenceSection implements InfoSection {
 
     @Override
     public void write(InfoLines to) {
-        var writer = recovery.writer();
+        var writer = recovery.file().writer();
         to.line("loading", state.is(ServingState.LOADING));
         to.line("async_loading", 0);
         for (var name : FORK) {
@@ -53,9 +53,9 @@ public final class PersistenceSection implements InfoSection {
         to.line("rdb_current_bgsave_time_sec", saver.currentSeconds());
         to.line("rdb_saves", saver.count());
         to.line("rdb_last_cow_size", 0);
-        to.line("rdb_last_load_keys_expired", recovery.progress().keysExpired());
-        to.line("rdb_last_load_keys_loaded", recovery.progress().keys());
-        boolean isAppendOnly = recovery.isAppendOnly();
+        to.line("rdb_last_load_keys_expired", recovery.loader().progress().keysExpired());
+        to.line("rdb_last_load_keys_loaded", recovery.loader().progress().keys());
+        boolean isAppendOnly = recovery.file().isAppendOnly();
         to.line("aof_enabled", isAppendOnly);
         to.line("aof_rewrite_in_progress", rewriter.isRunning());
         to.line("aof_rewrite_scheduled", rewriter.isRequested());
@@ -68,7 +68,7 @@ public final class PersistenceSection implements InfoSection {
         to.line("aof_last_cow_size", 0);
         to.line("module_fork_in_progress", 0);
         to.line("module_fork_last_cow_size", 0);
-        to.line("aof_commands_loaded", recovery.loadedCommands());
+        to.line("aof_commands_loaded", recovery.loader().loadedCommands());
         if (writer != null && isAppendOnly) {
             to.line("aof_current_size", writer.bytes());
             to.line("aof_base_size", writer.baseBytes());
@@ -82,7 +82,7 @@ public final class PersistenceSection implements InfoSection {
         to.line("disk_free_bytes", bytes.free());
         to.line("disk_total_bytes", bytes.total());
         if (state.is(ServingState.LOADING)) {
-            recovery.progress().write(to);
+            recovery.loader().progress().write(to);
         }
     }
 }

@@ -56,11 +56,11 @@ public final class Reload {
         alone(this::reloadThroughFile);
     }
 
-    /// Reloads the data from the append-only file; if [that is not possible][Recovery#reloadLocked()],
+    /// Reloads the data from the append-only file; if [that is not possible][DataReloader#reloadLocked()],
     /// from a temporary one.
     public void throughAppendOnlyFile() throws IOException {
         alone(() -> {
-            if (!recovery.reloadLocked()) {
+            if (!recovery.reloader().reloadLocked()) {
                 reloadThroughFile();
             }
         });

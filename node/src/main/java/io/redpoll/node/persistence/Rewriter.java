@@ -108,7 +108,7 @@ public final class Rewriter implements AutoCloseable {
     /// attempt waits for a minute; after each further failure twice as long, up to an hour. Failures from before
     /// `appendonly` was switched on do not count.
     public void requestIfDue() {
-        var writer = recovery.writer();
+        var writer = recovery.file().writer();
         if (writer == null || isRunning()) {
             return;
         }
@@ -138,7 +138,7 @@ public final class Rewriter implements AutoCloseable {
     /// Whether no rewrite should begin now, not even for BGREWRITEAOF. Each unfinished one leaves a file, so a long
     /// series of them would use up the disk's inodes. The pause grows by a second with each of them.
     public boolean mustPause() {
-        var writer = recovery.writer();
+        var writer = recovery.file().writer();
         int leftFiles = writer == null ? 0 : writer.incrementCount() - 1; // also those from before a restart
         int further = Math.max(unfinished.get(), leftFiles) - UNFINISHED_MAX;
         return further > 0 && time.nowNs() - beganNs < TimeUnit.SECONDS.toNanos(further);
@@ -222,7 +222,7 @@ public final class Rewriter implements AutoCloseable {
             try {
                 rest.run();
             } finally {
-                recovery.endTransitory();
+                recovery.file().endTransitory();
             }
         } catch (IOException | RuntimeException | Error e) {
             failed = true;
@@ -276,7 +276,7 @@ public final class Rewriter implements AutoCloseable {
             boolean whole = cuts.write(cut, content, piece -> sum.write(piece, begun.base()), true);
             if (!whole) {
                 var reason = cancelled ? "something else needs the disk" : "the keyspace was emptied meanwhile";
-                if (!recovery.isFileComplete()) {
+                if (!recovery.file().isFileComplete()) {
                     cancelled = true; // no write is on disk until a rewrite succeeds, so the next one must not wait
                 }
                 throw new IllegalStateException(reason);

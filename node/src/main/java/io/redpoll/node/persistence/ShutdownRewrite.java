@@ -29,7 +29,7 @@ public final class ShutdownRewrite {
     /// @param isForced whether to return at once instead, and accept the loss of data
     /// @return false if the process must keep running, because both rewrites failed or the wait was aborted
     public synchronized boolean await(boolean isForced) throws InterruptedException {
-        if (recovery.isFileComplete()) {
+        if (recovery.file().isFileComplete()) {
             return true;
         }
         if (isForced) {
@@ -59,7 +59,8 @@ public final class ShutdownRewrite {
             }
             // Read this before checking the file, because the file becomes complete shortly before the rewrite ends.
             boolean isOver = !rewriter.isRunning();
-            if (recovery.isFileComplete() || (isOver && recovery.missingWrites().any())) { // no rewrite can begin then
+            if (recovery.file().isFileComplete()
+                    || (isOver && recovery.missingWrites().any())) { // no rewrite can begin then
                 return true;
             }
             if (isOver && isRepeated) {

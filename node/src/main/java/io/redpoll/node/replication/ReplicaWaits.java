@@ -118,7 +118,7 @@ final class ReplicaWaits implements AcknowledgementListener {
 
         /// Whether `appendonly` was switched off while the session waits for the file.
         private boolean lacksFile() {
-            return local > 0 && !data.recovery().isAppendOnly();
+            return local > 0 && !data.recovery().file().isAppendOnly();
         }
 
         void end(@Nullable CommandException error) {

@@ -338,7 +338,7 @@ public final class ReplicationCommands implements Family {
         if (!currentRole.isMaster()) {
             throw CommandException.WAITAOF_ON_REPLICA;
         }
-        if (local > 0 && !data.recovery().isAppendOnly()) {
+        if (local > 0 && !data.recovery().file().isAppendOnly()) {
             throw CommandException.WAITAOF_WITHOUT_FILE;
         }
         long position = written(call);

@@ -140,8 +140,8 @@ final class ReplicationSection implements InfoSection {
         to.line("epoch", journal.epochs().epoch());
         to.line("durable_offset", journal.file().durable());
         to.line("cut_off", data.state().is(ServingState.CUT_OFF));
-        to.line("undone_bytes", data.recovery().undoneBytes());
-        to.line("undone_file", data.recovery().undoneFile());
+        to.line("undone_bytes", data.recovery().reloader().undoneBytes());
+        to.line("undone_file", data.recovery().reloader().undoneFile());
         writeStrict(to);
     }
 

@@ -39,7 +39,7 @@ final class ReplyGates implements AcknowledgementListener {
         this.connectedReplicas = connectedReplicas;
         var journal = data.journal();
         agreement = new StrictAgreement(connectedReplicas.quorum(), journal, isMonitored, data.time());
-        var journalGate = new JournalGate(journal, data.recovery()::isTransitory);
+        var journalGate = new JournalGate(journal, data.recovery().file()::isTransitory);
         strictGate =
                 new StrictGate(journal, connectedReplicas.quorum(), journalGate, agreement, data.state(), data.time());
         writeLease = new WriteLease(

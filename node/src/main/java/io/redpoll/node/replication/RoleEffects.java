@@ -168,12 +168,12 @@ final class RoleEffects implements ShardRole.Effects {
         replicas.beginEpoch();
         checks.epochBegan();
         boolean isFirstEpoch = data.journal().epochs().starts().size() == 1; // a master's history brings a new base
-        if (wasLogEdited && isFirstEpoch && data.recovery().isAppendOnly()) {
+        if (wasLogEdited && isFirstEpoch && data.recovery().file().isAppendOnly()) {
             data.rewriter().requestNew();
         }
         if (data.recovery().missingWrites().any()) {
             data.recovery().missingWrites().accept(data.journal().end());
-            if (data.recovery().isAppendOnly()) {
+            if (data.recovery().file().isAppendOnly()) {
                 data.rewriter().requestNew(); // a newer version could apply the write when it loads the present file
             }
         }

@@ -52,8 +52,8 @@ final class StatusReporter {
     /// The status with the number of keys and other details, for the call `Status`.
     StatusReply.Builder detailedStatus() {
         var status = status().setKeys(data.keys())
-                .setUndoneBytes(data.recovery().undoneBytes())
-                .setUndoneFile(data.recovery().undoneFile())
+                .setUndoneBytes(data.recovery().reloader().undoneBytes())
+                .setUndoneFile(data.recovery().reloader().undoneFile())
                 .setCutOff(data.state().is(ServingState.CUT_OFF))
                 .setLinkError(currentRole.linkError());
         if (currentRole.awaitsElection()) {

@@ -125,7 +125,7 @@ class RewriterTest {
             long cut = write();
             write();
             disk.failFiles("cut-");
-            assertThrows(IOException.class, () -> recovery.cutTo(cut));
+            assertThrows(IOException.class, () -> recovery.reloader().rollBackTo(cut));
             disk.failFiles("");
             write();
         }
@@ -142,12 +142,12 @@ class RewriterTest {
             cut = write();
             write();
 
-            assertThrows(IllegalStateException.class, () -> recovery.cutTo(cut));
+            assertThrows(IllegalStateException.class, () -> recovery.reloader().rollBackTo(cut));
 
             assertEquals(List.of(), fatalErrors);
             assertTrue(recovery.missingWrites().any());
             assertThrows(IOException.class, recovery.missingWrites()::beforeBecomingMaster);
-            assertTrue(recovery.isAppendOnly(), "the next full resynchronization writes a file");
+            assertTrue(recovery.file().isAppendOnly(), "the next full resynchronization writes a file");
             assertTrue(new ShutdownRewrite(recovery, rewriter).await(false));
         }
         try (var restarted = recovery()) {
@@ -162,11 +162,11 @@ class RewriterTest {
             recovery.start((_, _) -> {});
             write();
             beforeNewKeyspace = () -> assertDoesNotThrow(
-                    () -> recovery.configure(JournalConfigs.in("/data").build()));
+                    () -> recovery.file().configure(JournalConfigs.in("/data").build()));
 
             reload(recovery, new SnapshotStarter(keyspace, journal.file()));
 
-            assertFalse(recovery.isAppendOnly());
+            assertFalse(recovery.file().isAppendOnly());
         }
     }
 
@@ -176,7 +176,7 @@ class RewriterTest {
         try (var recovery = recovery()) {
             assertThrows(IOException.class, () -> reload(recovery, new SnapshotStarter(keyspace, journal.file())));
 
-            assertFalse(recovery.isAppendOnly());
+            assertFalse(recovery.file().isAppendOnly());
         }
     }
 
@@ -206,7 +206,7 @@ class RewriterTest {
             recovery.start((_, _) -> {});
             journal.resetTo(1024, journal.epochs());
 
-            assertFalse(recovery.cutTo(512));
+            assertFalse(recovery.reloader().rollBackTo(512));
         }
     }
 
@@ -250,11 +250,11 @@ class RewriterTest {
             }
             disk.failFiles("");
 
-            recovery.configure(JournalConfigs.in("/data").build());
-            recovery.configure(config());
+            recovery.file().configure(JournalConfigs.in("/data").build());
+            recovery.file().configure(config());
             rewriter.requestIfDue();
 
-            Await.until("the file is valid", recovery::isFileComplete);
+            Await.until("the file is valid", recovery.file()::isFileComplete);
         }
     }
 
@@ -271,7 +271,7 @@ class RewriterTest {
             assertTrue(shutdown.await(true), "forced");
             disk.failFiles("");
             assertTrue(shutdown.await(false));
-            assertTrue(recovery.isFileComplete());
+            assertTrue(recovery.file().isFileComplete());
             Await.until("the position is durable", () -> journal.file().durable() == 1_000);
         }
     }
@@ -346,7 +346,7 @@ class RewriterTest {
 
     private void attempt(Rewriter rewriter, Recovery recovery) {
         write();
-        var writer = Objects.requireNonNull(recovery.writer());
+        var writer = Objects.requireNonNull(recovery.file().writer());
         Await.until("a rewrite is due", writer::isRewriteDue);
         rewriter.requestIfDue();
         Await.until("it has ended", () -> !rewriter.isRunning() && !writer.isRewriting());

@@ -325,13 +325,13 @@ final class PsyncLink implements MasterLink {
         boolean[] isFull = {false};
         BooleanSupplier isCancelled = () -> {
             // An empty file must reach the check for a master that has lost its data.
-            isFull[0] = !data.recovery().hasRoomFor(0) && hasKeys(newKeyspace);
+            isFull[0] = !data.recovery().reloader().hasRoomFor(0) && hasKeys(newKeyspace);
             return stopped || isFull[0];
         };
         List<byte[]> libraries;
         newKeyspace.loadLimit().beginReplication();
         try {
-            libraries = data.recovery().loadReceived(path, newKeyspace, isCancelled, database);
+            libraries = data.recovery().loader().loadReceived(path, newKeyspace, isCancelled, database);
         } catch (IOException | ReplicaFullException e) {
             if (!isFull[0] && !newKeyspace.loadLimit().isExceeded()) {
                 throw e;
@@ -340,7 +340,7 @@ final class PsyncLink implements MasterLink {
             newKeyspace.loadLimit().beginReplication();
             return new DataReplacement(data, newKeyspace, newEpoch())
                     .runAfterDeletion(
-                            () -> data.recovery().loadReceived(path, newKeyspace, () -> false, database),
+                            () -> data.recovery().loader().loadReceived(path, newKeyspace, () -> false, database),
                             () -> stopped);
         }
         requireData(newKeyspace, libraries, next);
@@ -539,7 +539,8 @@ final class PsyncLink implements MasterLink {
     public boolean hasReplaced() {
         return master.mayReplace()
                 && link == FeedReceiver.Link.CONNECTED
-                && (data.recovery().writer() == null || data.journal().file().durable() > 0);
+                && (data.recovery().file().writer() == null
+                        || data.journal().file().durable() > 0);
     }
 
     @Override

@@ -53,7 +53,7 @@ public final class DataReplacement {
     /// Like [#run(List, BooleanSupplier)], if there is no memory for old and new data together: deletes the old data
     /// before it loads the new.
     ///
-    /// @throws IllegalStateException if the new data cannot be loaded: see [Recovery#restoreDeletedData()]
+    /// @throws IllegalStateException if the new data cannot be loaded: see [DataReloader#restoreDeletedData()]
     public boolean runAfterDeletion(Loading loading, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
         if (!awaitTurn(isCancelled)) {
@@ -62,14 +62,14 @@ public final class DataReplacement {
         LOG.info("Not enough memory for old and new data: deleting the old data first. Clients get LOADING meanwhile");
         @Nullable Rewrite[] begun = {null};
         @Nullable Exception[] failure = {null};
-        data.recovery().loadAfterDeletion(() -> {
+        data.recovery().reloader().loadAfterDeletion(() -> {
             Runnable replacementOfLibraries;
             try {
                 replacementOfLibraries = replacementOf(loading.run());
             } catch (IOException | RuntimeException e) {
                 failure[0] = e;
                 newKeyspace.deleteAll();
-                data.recovery().restoreDeletedData();
+                data.recovery().reloader().restoreDeletedData();
                 data.observers().dataReplaced();
                 return;
             }
@@ -130,7 +130,7 @@ public final class DataReplacement {
 
     private @Nullable Rewrite beginRewrite() {
         data.journal().activate();
-        var writer = data.recovery().writer();
+        var writer = data.recovery().file().writer();
         return writer == null ? null : data.rewriter().beginAtReplacement(writer);
     }
 }

@@ -54,8 +54,9 @@ public final class FullSync implements FeedReceiver.Resynchronization {
         this.history = history;
         this.buffer = buffer;
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
-        this.file =
-                data.recovery().hasRoomFor(memoryBytes) ? null : data.recovery().receivedCommands();
+        this.file = data.recovery().reloader().hasRoomFor(memoryBytes)
+                ? null
+                : data.recovery().receivedCommands();
         this.newKeyspace = data.recovery().newKeyspace();
         newKeyspace.loadLimit().beginReplication();
         this.applier = data.applier(newKeyspace);

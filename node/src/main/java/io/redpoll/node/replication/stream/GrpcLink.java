@@ -170,7 +170,8 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     public boolean hasReplaced() {
         return master().mayReplace()
                 && link() == FeedReceiver.Link.CONNECTED
-                && (data.recovery().writer() == null || data.journal().file().durable() > 0);
+                && (data.recovery().file().writer() == null
+                        || data.journal().file().durable() > 0);
     }
 
     @Override

@@ -84,7 +84,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         }
         data.snapshots().beginApplying();
         try {
-            return data.recovery().cutTo(position);
+            return data.recovery().reloader().rollBackTo(position);
         } finally {
             data.observers().dataReplaced();
             data.snapshots().endApplying();
@@ -94,7 +94,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
 
     @Override
     public void countLost(long bytes) {
-        data.recovery().countUndone(bytes);
+        data.recovery().reloader().countUndone(bytes);
     }
 
     @Override

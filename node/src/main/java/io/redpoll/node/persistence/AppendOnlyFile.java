@@ -1,0 +1,224 @@
+package io.redpoll.node.persistence;
+
+import io.redpoll.node.config.ConfigException;
+import io.redpoll.node.config.JournalConfig;
+import io.redpoll.node.journal.AofLoadResult;
+import io.redpoll.node.journal.AofWriter;
+import io.redpoll.node.journal.Disk;
+import io.redpoll.node.journal.Journal;
+import io.redpoll.node.journal.OutdatedMark;
+import io.redpoll.node.metrics.Clock;
+import java.io.IOException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Starts and stops the thread that writes the append-only file, as `appendonly` changes or a rewrite needs it.
+///
+/// Safe for any thread, except that only one at a time may load the data.
+public final class AppendOnlyFile implements AutoCloseable {
+    private static final Logger LOG = Logger.getLogger(AppendOnlyFile.class.getName());
+
+    private final Supplier<String> shardId;
+    private final Disk disk;
+    private final Journal journal;
+    private final Clock clock;
+    private final Consumer<IOException> fatal;
+
+    private volatile JournalConfig config;
+
+    /// Whether the data is loaded, and no rollback is in progress. If not, settings must not create or replace
+    /// files.
+    private boolean isLoaded;
+
+    private volatile @Nullable AofWriter writer;
+
+    /// Whether the files are only needed for one rewrite, because `appendonly` is off.
+    private volatile boolean transitory;
+
+    /// @param fatal must stop the process; the message of the error is for the operator
+    AppendOnlyFile(
+            JournalConfig config,
+            Supplier<String> shardId,
+            Disk disk,
+            Journal journal,
+            Clock clock,
+            Consumer<IOException> fatal) {
+        this.shardId = shardId;
+        this.disk = disk;
+        this.journal = journal;
+        this.clock = clock;
+        this.fatal = fatal;
+        this.config = config;
+    }
+
+    /// Applies changed settings. While the node is loading, the changes take effect only after loading has finished.
+    ///
+    /// If `appendonly` is switched on, new files are created, which are valid after their first rewrite. If it is
+    /// switched off, the files stay as they are.
+    public synchronized void configure(JournalConfig next) throws ConfigException {
+        boolean isMoved = !next.directory().equals(config.directory())
+                && !next.directory().equals(fileConfig().directory());
+        config = next;
+        if (!isLoaded) {
+            return;
+        }
+        var writing = writer;
+        transitory &= !next.appendOnly(); // a rewrite in progress then creates the permanent file
+        try {
+            if (writing != null && !next.appendOnly() && !transitory) {
+                writer = null;
+                switchOff(writing);
+                LOG.log(
+                        Level.WARNING,
+                        "The append-only file is no longer updated. A restart with appendonly yes would load it as it is"
+                                + " now: change the configuration file, too");
+            } else if (writing != null) {
+                writing.configure(next);
+                if (isMoved) {
+                    LOG.log(
+                            Level.WARNING,
+                            "The append-only file stays in {0}. To move it to the new dir, switch appendonly off and on",
+                            writing.config().path());
+                }
+            } else if (next.appendOnly()) {
+                writer = AofWriter.startEmpty(journal, next, disk, clock, this::stopWriting);
+            }
+        } catch (IOException e) {
+            throw new ConfigException("the append-only file cannot be switched on or off: " + e.getMessage());
+        }
+    }
+
+    /// Called before CONFIG REWRITE saves `dir`. A start that finds no append-only file there has no data.
+    public void requireFileInDirectory() throws ConfigException {
+        var files = fileConfig();
+        if (isAppendOnly() && !files.directory().equals(config.directory())) {
+            throw new ConfigException("Rewriting config file: the append-only file is still in " + files.path()
+                    + ". To move it to the new dir, switch appendonly off and on");
+        }
+    }
+
+    /// Returns the writer of the append-only file, for a rewrite. If `appendonly` is off, this method starts a writer,
+    /// and [#endTransitory()] stops it. The files then contain the data of that moment, for a later start with
+    /// `appendonly`.
+    ///
+    /// @param objections called under the lock; returns why the files must not be replaced, or null
+    /// @throws IOException if there is an objection
+    synchronized AofWriter writerForRewrite(Supplier<@Nullable String> objections) throws IOException {
+        var objection = objections.get();
+        if (objection != null) {
+            throw new IOException(objection);
+        }
+        var writing = writer;
+        if (writing == null) {
+            writing = AofWriter.startEmpty(journal, config, disk, clock, this::stopWriting);
+            transitory = true;
+            writer = writing;
+        }
+        return writing;
+    }
+
+    /// Stops the thread of [#writerForRewrite(Supplier)], unless `appendonly` was switched on meanwhile.
+    synchronized void endTransitory() throws IOException {
+        var writing = writer;
+        if (transitory && writing != null) {
+            transitory = false;
+            writer = null;
+            switchOff(writing);
+        }
+    }
+
+    private void switchOff(AofWriter writing) throws IOException {
+        writing.switchOff();
+        new OutdatedMark(writing.config(), disk).setOrWarn(shardId.get());
+    }
+
+    @FunctionalInterface
+    interface Reloading {
+        /// Replaces the data, if that is possible.
+        ///
+        /// @param writing null if `appendonly` is off
+        /// @return whether the data was reloaded
+        boolean run(@Nullable AofWriter writing) throws IOException;
+    }
+
+    /// Runs a reload. Settings that change meanwhile take effect afterwards, because they can replace the writer.
+    boolean withSettingsDeferred(Reloading reload) throws IOException {
+        synchronized (this) {
+            isLoaded = false;
+        }
+        try {
+            return reload.run(writer);
+        } finally {
+            applySettings();
+        }
+    }
+
+    /// Applies the settings that have changed while the data was loading.
+    synchronized void applySettings() throws IOException {
+        isLoaded = true;
+        try {
+            configure(config);
+        } catch (ConfigException e) {
+            throw new IOException(e.reason(), e);
+        }
+    }
+
+    /// Starts a writer that appends to the files that were just loaded.
+    void continueWriting(JournalConfig files, AofLoadResult loaded) throws IOException {
+        writer = AofWriter.start(journal, files, disk, clock, loaded, this::stopWriting);
+    }
+
+    /// Starts a writer with new files, which are valid after their first rewrite.
+    void startEmpty() throws IOException {
+        writer = AofWriter.startEmpty(journal, fileConfig(), disk, clock, this::stopWriting);
+    }
+
+    private void stopWriting(IOException error) {
+        fatal.accept(new IOException(
+                "The append-only file cannot be written: the process stops. " + error.getMessage(), error));
+    }
+
+    /// The latest settings.
+    JournalConfig config() {
+        return config;
+    }
+
+    /// The settings of the present append-only file, which does not move if `dir` changes.
+    JournalConfig fileConfig() {
+        var writing = writer;
+        return writing == null ? config : writing.config();
+    }
+
+    /// The thread that writes the file; null if `appendonly` is off and no rewrite is in progress.
+    public @Nullable AofWriter writer() {
+        return writer;
+    }
+
+    /// Whether changes are written to the append-only file permanently, not just during a rewrite.
+    public boolean isAppendOnly() {
+        return writer != null && !transitory;
+    }
+
+    /// Whether changes are written only during a rewrite, so that no reply should wait for them.
+    public boolean isTransitory() {
+        return transitory;
+    }
+
+    /// Whether a restart would load the present data from the append-only file; true if `appendonly` is off.
+    boolean isFileComplete() {
+        var writing = writer;
+        return writing == null || transitory || writing.isComplete();
+    }
+
+    /// Writes what was appended, and calls fsync.
+    @Override
+    public void close() throws IOException {
+        var writing = writer;
+        if (writing != null) {
+            writing.close();
+        }
+    }
+}

@@ -1,0 +1,237 @@
+package io.redpoll.node.persistence;
+
+import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.command.CommandMemory;
+import io.redpoll.node.config.SnapshotConfig;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.journal.AofLoadResult;
+import io.redpoll.node.journal.AofLoader;
+import io.redpoll.node.journal.CommandSink;
+import io.redpoll.node.journal.Disk;
+import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.rdb.LoadProgress;
+import io.redpoll.node.rdb.RdbHeader;
+import io.redpoll.node.rdb.RdbLoad;
+import io.redpoll.node.replay.Appliers;
+import io.redpoll.node.replay.ReceivedLibraries;
+import io.redpoll.node.replay.Replay;
+import io.redpoll.node.replay.StoredLibraries;
+import io.redpoll.node.store.Keyspace;
+import io.redpoll.platform.bytes.Slice;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Reads an RDB file or the append-only file into a keyspace, and reports the progress.
+public final class DataLoader {
+    private static final Logger LOG = Logger.getLogger(DataLoader.class.getName());
+
+    private final Supplier<SnapshotConfig> snapshots;
+    private final Disk disk;
+    private final ServingState state;
+    private final Clock clock;
+    private final Appliers appliers;
+    private final StoredLibraries libraries;
+    private final AppendOnlyFile file;
+    private final RdbPositions positions;
+    private final MissingWrites missing;
+
+    private Replay.Compaction compaction = (_, _) -> {};
+    private volatile boolean hasStarted;
+    private volatile long loadedCommands;
+    private volatile LoadProgress progress = LoadProgress.none();
+
+    DataLoader(
+            Supplier<SnapshotConfig> snapshots,
+            Disk disk,
+            ServingState state,
+            Clock clock,
+            Appliers appliers,
+            StoredLibraries libraries,
+            AppendOnlyFile file,
+            RdbPositions positions,
+            MissingWrites missing) {
+        this.snapshots = snapshots;
+        this.disk = disk;
+        this.state = state;
+        this.clock = clock;
+        this.appliers = appliers;
+        this.libraries = libraries;
+        this.file = file;
+        this.positions = positions;
+        this.missing = missing;
+    }
+
+    /// Loads the RDB file at the start, without its expired keys.
+    void loadRdb(SnapshotConfig snapshot, Keyspace into) throws IOException {
+        long began = System.nanoTime();
+        var path = snapshot.path();
+        try (var arena = Arena.ofConfined()) {
+            var mapped = disk.map(path, arena);
+            long size = mapped.byteSize();
+            long bytes = into.loadLimit().run(() -> loadRdb(path, mapped.address(), size, into, true));
+            if (bytes < size) {
+                LOG.log(Level.WARNING, "{0} has {1} bytes after its end, which are ignored", new Object[] {
+                    path, Long.toString(size - bytes)
+                });
+            }
+        }
+        LOG.info(String.format(Locale.ROOT, "DB loaded from disk: %.3f seconds", (System.nanoTime() - began) / 1e9));
+    }
+
+    /// Loads the RDB file at this address, and returns its size.
+    private long loadRdb(Path path, long address, long size, Keyspace into, boolean dropsExpired) throws IOException {
+        if (!RdbHeader.isAt(address, size)) {
+            throw new IOException(path + " is not an RDB file. Move it away, or set dbfilename to another file.");
+        }
+        var load = newLoad(path, address, size, into, dropsExpired);
+        long bytes = run(load, this::loadLibrary);
+        positions.noteLoaded(load.position());
+        return bytes;
+    }
+
+    private RdbLoad newLoad(Path path, long address, long size, Keyspace into, boolean dropsExpired) {
+        long nowMs = clock.nowMs();
+        var reached = new LoadProgress(nowMs, size);
+        progress = reached;
+        boolean checksums = snapshots.get().checksums();
+        return new RdbLoad(path, address, size, into, nowMs, dropsExpired, checksums, reached);
+    }
+
+    private long run(RdbLoad load, RdbLoad.LibrarySink sink) throws IOException {
+        long bytes = load.run(sink);
+        LOG.log(Level.INFO, "Done loading RDB, keys loaded: {0}, keys expired: {1}.", new Object[] {
+            Long.toString(progress.keys()), Long.toString(progress.keysExpired())
+        });
+        return bytes;
+    }
+
+    /// Loads an RDB file from another server into a keyspace that is not in use yet. Expired keys are loaded, too,
+    /// because that server decides when they are deleted.
+    ///
+    /// @param givenUp checked from time to time; if true, the load fails
+    /// @param streamDatabase gets the [database of the next command][RdbLoad#streamDatabase()]
+    /// @return the source texts of the libraries of functions in the file
+    public List<byte[]> loadReceived(Path path, Keyspace into, BooleanSupplier givenUp, IntConsumer streamDatabase)
+            throws IOException {
+        try (var arena = Arena.ofConfined()) {
+            var mapped = disk.map(path, arena);
+            if (!RdbHeader.isAt(mapped.address(), mapped.byteSize())) {
+                throw new IOException("the received data is not an RDB file");
+            }
+            var load = newLoad(path, mapped.address(), mapped.byteSize(), into, false);
+            load.endIf(givenUp);
+            var received = new ReceivedLibraries();
+            run(load, received::add);
+            streamDatabase.accept(load.streamDatabase());
+            return received.texts();
+        }
+    }
+
+    /// Replays the append-only file while no client uses memory.
+    AofLoadResult loadAppendOnlyFile(Keyspace into, Replay.Compaction compaction) throws IOException {
+        return into.loadLimit().run(() -> replay(into, compaction));
+    }
+
+    /// Replays the append-only file while clients use memory, too. So it can fail although the file is valid.
+    AofLoadResult loadBesideClients(Keyspace into) throws IOException {
+        return into.loadLimit().runBesideClients(() -> replay(into, compaction));
+    }
+
+    /// Called when the load at the start is complete.
+    ///
+    /// @param compaction for [#loadBesideClients(Keyspace)]
+    void noteStarted(Replay.Compaction compaction) {
+        this.compaction = compaction;
+        hasStarted = true;
+    }
+
+    private AofLoadResult replay(Keyspace into, Replay.Compaction compaction) throws IOException {
+        long began = System.nanoTime();
+        libraries.clear(); // the file has its own
+        AofLoadResult loaded;
+        try (var replay = new Replay(appliers, into, compaction)) {
+            loaded = new AofLoader(file.fileConfig(), disk).load(new CommandSink() {
+                @Override
+                public void command(int db, Slice[] arguments, int count) {
+                    replay.apply(db, arguments, count);
+                }
+
+                @Override
+                public int argumentsNeeded(int count) {
+                    replay.prepareFor(count);
+                    if (isRollback() && !CommandMemory.heapHasRoomFor(count)) {
+                        throw new IllegalStateException("clients have left too little heap for a long command");
+                    }
+                    return count;
+                }
+
+                @Override
+                public void fileEnds() {
+                    replay.finish();
+                }
+
+                @Override
+                public long snapshot(Path path, long address, long size) throws IOException {
+                    // Expired keys are loaded, too: the commands after the snapshot may use them, and those commands
+                    // include the deletion of these keys.
+                    return loadRdb(path, address, size, into, false);
+                }
+            });
+            if (replay.failedCount() > 0) {
+                LOG.log(
+                        Level.WARNING,
+                        "{0} commands of the append-only file failed and were skipped; the first: {1}",
+                        new Object[] {Long.toString(replay.failedCount()), replay.firstFailure()});
+                if (!loaded.epochs().starts().isEmpty()) {
+                    missing.skippedInLoad();
+                }
+            }
+        }
+        loaded.warnings().forEach(warning -> LOG.log(Level.WARNING, "{0}", warning));
+        loadedCommands = loaded.commands();
+        if (loaded.found()) {
+            LOG.info(String.format(
+                    Locale.ROOT,
+                    "DB loaded from append only file: %.3f seconds; %,d commands, journal at %d in epoch %d",
+                    (System.nanoTime() - began) / 1e9,
+                    loaded.commands(),
+                    loaded.end(),
+                    loaded.epochs().epoch()));
+        }
+        return loaded;
+    }
+
+    private void loadLibrary(byte[] text) throws IOException {
+        try {
+            libraries.restore(text);
+        } catch (CommandException e) {
+            if (!isRollback()) {
+                throw new IOException("a library of functions cannot be loaded: " + e.getMessage(), e);
+            }
+            LOG.log(Level.WARNING, "A library of functions was skipped in a rollback: {0}", e.getMessage());
+            missing.skippedInLoad();
+        }
+    }
+
+    /// Whether the load in progress shares the memory with clients, and a master can replace its data if it fails.
+    private boolean isRollback() {
+        return hasStarted && state.is(ServingState.REPLICA);
+    }
+
+    /// The progress of loading the RDB file.
+    public LoadProgress progress() {
+        return progress;
+    }
+
+    public long loadedCommands() {
+        return loadedCommands;
+    }
+}

@@ -1,0 +1,270 @@
+package io.redpoll.node.persistence;
+
+import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.journal.AofLoadResult;
+import io.redpoll.node.journal.AofRollback;
+import io.redpoll.node.journal.AofWriter;
+import io.redpoll.node.journal.Disk;
+import io.redpoll.node.journal.Journal;
+import io.redpoll.node.journal.JournalException;
+import io.redpoll.node.replay.StoredLibraries;
+import io.redpoll.node.store.Keyspace;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.proto.error.ErrorText;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Replaces the data of a running node: for a rollback, for DEBUG LOADAOF, or to make room for a master's snapshot.
+///
+/// Methods that change something are called by one thread at a time.
+public final class DataReloader {
+    private static final Logger LOG = Logger.getLogger(DataReloader.class.getName());
+
+    private final Disk disk;
+    private final ServingState state;
+    private final Keyspace keyspace;
+    private final Journal journal;
+    private final StoredLibraries libraries;
+    private final AppendOnlyFile file;
+    private final DataLoader loader;
+    private final MissingWrites missing;
+    private final Supplier<Keyspace> keyspaces;
+    private final Consumer<IOException> fatal;
+
+    private final LongAdder undoneBytes = new LongAdder();
+    private volatile String undoneFile = "";
+
+    /// @param keyspaces creates further, empty keyspaces in the same memory
+    /// @param fatal must stop the process; the message of the error is for the operator
+    DataReloader(
+            Disk disk,
+            ServingState state,
+            Keyspace keyspace,
+            Journal journal,
+            StoredLibraries libraries,
+            AppendOnlyFile file,
+            DataLoader loader,
+            MissingWrites missing,
+            Supplier<Keyspace> keyspaces,
+            Consumer<IOException> fatal) {
+        this.disk = disk;
+        this.state = state;
+        this.keyspace = keyspace;
+        this.journal = journal;
+        this.libraries = libraries;
+        this.file = file;
+        this.loader = loader;
+        this.missing = missing;
+        this.keyspaces = keyspaces;
+        this.fatal = fatal;
+    }
+
+    /// Undoes all writes after a journal position: saves the end of the append-only file in a separate file, and
+    /// reloads the data as it was at that position. Used by a replica whose new master never received these
+    /// writes.
+    ///
+    /// @return false if there is no complete file, if it cannot be truncated there, or if a write failed in the
+    ///     replay. Only a full resynchronization helps then
+    /// @throws IllegalStateException if the file could not be replayed, so that the data is lost
+    public boolean rollBackTo(long offset) throws IOException {
+        return file.withSettingsDeferred(
+                writing -> writing != null && writing.isComplete() && rollBackTo(offset, writing));
+    }
+
+    private boolean rollBackTo(long offset, AofWriter writing) throws IOException {
+        requireRoom(writing);
+        long lost = journal.end() - offset;
+        boolean lackedFunctions = libraries.lacksFunctions();
+        writing.close();
+        @Nullable Path saved;
+        try {
+            saved = new AofRollback(file.fileConfig(), disk).cut(offset);
+        } catch (IOException failure) {
+            reloadForRollback();
+            if (failure instanceof JournalException) {
+                LOG.log(Level.INFO, "Cannot roll back the writes that the new master lacks: {0}", failure.getMessage());
+                return false;
+            }
+            throw failure;
+        }
+        LOG.log(
+                Level.WARNING,
+                "{0} bytes of the journal, from position {1} on, never reached the new master: these writes are rolled back, and saved in {2}",
+                new Object[] {Long.toString(lost), Long.toString(offset), String.valueOf(saved)});
+        undoneBytes.add(lost);
+        undoneFile = saved == null ? "" : saved.toString();
+        reloadForRollback();
+        if (libraries.lacksFunctions() && !lackedFunctions) {
+            missing.skippedInLoad(); // clients may have held the heap that a library needs
+        }
+        missing.beforeFollowing();
+        return journal.end() == offset && !missing.hasSkippedInLoad();
+    }
+
+    private void reloadForRollback() throws IOException {
+        if (hasRoomForReplay()) {
+            stopIfItFails(this::reload);
+        } else {
+            loadAfterDeletion(this::reload);
+        }
+        if (missing.isDataLost()) {
+            throw new IllegalStateException("the append-only file could not be replayed for a rollback");
+        }
+    }
+
+    /// Replaces all data of a replica with that of the append-only file, and continues to append to the file.
+    ///
+    /// The replay competes with clients for memory, so it can fail although the file is valid.
+    /// The data is lost then. The files stay until a full resynchronization replaces them.
+    private void reload() throws IOException {
+        var fresh = keyspaces.get();
+        AofLoadResult loaded;
+        try {
+            loaded = loader.loadBesideClients(fresh);
+        } catch (IOException | RuntimeException e) {
+            LOG.log(
+                    Level.SEVERE,
+                    "Cannot replay the append-only file: {0}. This replica is empty until a full resynchronization",
+                    ErrorText.of(e));
+            missing.replayFailed();
+            fresh.close();
+            keyspace.deleteAll();
+            file.startEmpty();
+            return;
+        }
+        keyspace.swapWith(fresh, () -> journal.resetTo(loaded.end(), loaded.epochs()));
+        fresh.close();
+        file.continueWriting(file.fileConfig(), loaded);
+    }
+
+    /// Replaces the data by that of the append-only file. All slots must be locked, and no rewrite may be in progress.
+    ///
+    /// A failure stops the process. So this method does nothing on a replica or under a memory limit. The replay
+    /// could then need memory that clients hold, or that only the defragmenter can free.
+    ///
+    /// @return false in these cases, or if there is no complete file
+    boolean reloadLocked() throws IOException {
+        if (MemoryCeiling.LIMIT_BYTES > 0 || state.is(ServingState.REPLICA)) {
+            return false;
+        }
+        return file.withSettingsDeferred(writing -> {
+            if (writing == null || !writing.isComplete()) {
+                return false;
+            }
+            reloadLocked(writing);
+            return true;
+        });
+    }
+
+    private void reloadLocked(AofWriter writing) throws IOException {
+        requireRoom(writing);
+        stopIfItFails(() -> {
+            writing.close();
+            if (!hasRoomForReplay()) {
+                keyspace.deleteAllLocked();
+            }
+            var fresh = keyspaces.get();
+            var loaded = loader.loadAppendOnlyFile(fresh, (_, _) -> {}); // the defragmenter may be waiting for a slot
+            if (loaded.end() != journal.end()) {
+                throw new IOException(
+                        "the append-only file ends at " + loaded.end() + ", the journal at " + journal.end());
+            }
+            keyspace.swapWithLocked(fresh);
+            fresh.close();
+            file.continueWriting(file.fileConfig(), loaded);
+        });
+    }
+
+    /// Loads new data.
+    @FunctionalInterface
+    public interface Loading {
+        void run() throws IOException;
+    }
+
+    /// Deletes all data, and then loads the new data. Used if there is no memory for both. As in Redis, clients
+    /// get a LOADING error meanwhile. If the new data cannot be loaded, the process stops, because the old data
+    /// is then only on disk. No snapshot may be in progress.
+    public void loadAfterDeletion(Loading loading) throws IOException {
+        state.restrict(ServingState.LOADING);
+        stopIfItFails(() -> {
+            keyspace.deleteAll();
+            loading.run();
+        });
+        state.lift(ServingState.LOADING);
+    }
+
+    /// Loads the append-only file again, after the data was deleted for an invalid snapshot.
+    /// Without such a file, the node stays empty, as in Redis, and [lacks writes][MissingWrites].
+    public void restoreDeletedData() throws IOException {
+        file.withSettingsDeferred(writing -> {
+            if (writing == null || file.isTransitory() || !writing.isComplete() || !hasRoomToClose(writing)) {
+                missing.dataDeleted();
+                return false;
+            }
+            writing.close();
+            reload();
+            return true;
+        });
+    }
+
+    /// Runs a step that loads data or resumes writing the append-only file, and stops the process if the step fails.
+    /// After such a failure, the data would be only on disk, or the file would no longer be written. Redis does the
+    /// same.
+    private void stopIfItFails(Loading loading) throws IOException {
+        try {
+            loading.run();
+        } catch (IOException | RuntimeException e) {
+            var error =
+                    new IOException("Loading the data from the disk failed: the process stops. " + e.getMessage(), e);
+            fatal.accept(error);
+            throw error;
+        }
+    }
+
+    /// Called before the writer is closed and started again: on a full disk, either step may stop the process.
+    private void requireRoom(AofWriter writing) throws IOException {
+        if (!hasRoomToClose(writing)) {
+            throw new IOException("No space left on device");
+        }
+    }
+
+    private boolean hasRoomToClose(AofWriter writing) {
+        return writing.awaitWritten() && !state.is(ServingState.DISK_FULL);
+    }
+
+    /// Whether the append-only file can be replayed beside the current data. Its history may have been much larger
+    /// than this data, so a process that the kernel would kill for that never tries.
+    private boolean hasRoomForReplay() {
+        return MemoryCeiling.LIMIT_BYTES == 0 && hasRoomFor(keyspace.usedMemory());
+    }
+
+    /// Whether this much new data can be loaded beside the current data, within `maxmemory` and the memory ceiling.
+    public boolean hasRoomFor(long bytes) {
+        var ceiling = MemoryCeiling.PROCESS;
+        long bufferBytes = ceiling.bytes() / 16;
+        return keyspace.hasRoomFor(bytes) && ceiling.hasRoom(bytes + bufferBytes);
+    }
+
+    /// Adds to the bytes of writes that are lost when the data is replaced, because the current master never
+    /// received them.
+    public void countUndone(long bytes) {
+        undoneBytes.add(bytes);
+        undoneFile = "";
+    }
+
+    /// Bytes of all writes that were undone since the start.
+    public long undoneBytes() {
+        return undoneBytes.sum();
+    }
+
+    /// The file with the last writes that were undone; empty if none were, or if they were not kept.
+    public String undoneFile() {
+        return undoneFile;
+    }
+}
