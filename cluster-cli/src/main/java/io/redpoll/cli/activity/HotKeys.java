@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.Credentials;
+import io.redpoll.cli.connection.Pipeline;
 import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
@@ -79,7 +80,7 @@ public final class HotKeys {
             } finally {
                 resp.call(List.of("HOTKEYS", "STOP"));
             }
-            var reply = resp.callBytes(TIMEOUT_MS, words("HOTKEYS GET"));
+            var reply = resp.callBytes(TIMEOUT_MS, List.of(Pipeline.words("HOTKEYS", "GET")));
             require(resp, "HOTKEYS RESET");
             return found(node, reply);
         } catch (NoAnswerException e) {
@@ -92,12 +93,6 @@ public final class HotKeys {
         if (reply.startsWith("(error)")) {
             throw new OperatorException(resp.address().display() + ": " + reply.substring("(error) ".length()));
         }
-    }
-
-    private static List<byte[]> words(String command) {
-        return List.of(command.split(" ", -1)).stream()
-                .map(word -> word.getBytes(US_ASCII))
-                .toList();
     }
 
     private static Found found(HostAndPort node, @Nullable Object reply) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.Credentials;
+import io.redpoll.cli.connection.Pipeline;
 import io.redpoll.cli.connection.ServerConnection;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
@@ -121,8 +122,7 @@ public final class KeyScan {
             var cursor = "0".getBytes(US_ASCII);
             do {
                 long beganNs = System.nanoTime();
-                var reply = resp.callBytes(
-                        TIMEOUT_MS, List.of(word("SCAN"), cursor, word("COUNT"), BATCH.getBytes(US_ASCII)));
+                var reply = resp.callBytes(TIMEOUT_MS, List.of(Pipeline.words("SCAN", cursor, "COUNT", BATCH)));
                 if (!(reply instanceof List<?> parts
                         && parts.getFirst() instanceof byte[] next
                         && parts.getLast() instanceof List<?> keys)) {
@@ -144,7 +144,7 @@ public final class KeyScan {
             if (order == Order.LARGEST) {
                 sendMemoryUsage(resp, key);
             } else {
-                resp.send(word("PEXPIRETIME"), key);
+                resp.send(Pipeline.words("PEXPIRETIME", key));
             }
         }
         var replies = resp.replies(keys.size());
@@ -169,7 +169,7 @@ public final class KeyScan {
     }
 
     private static void sendMemoryUsage(ServerConnection resp, byte[] key) {
-        resp.send(word("MEMORY"), word("USAGE"), key, word("SAMPLES"), word(SAMPLES));
+        resp.send(Pipeline.words("MEMORY", "USAGE", key, "SAMPLES", SAMPLES));
     }
 
     /// The rank that a key must exceed to be in the result.
@@ -186,8 +186,8 @@ public final class KeyScan {
     }
 
     private static ScannedKey described(ServerConnection resp, byte[] key, long rank) {
-        resp.send(word("TYPE"), key);
-        resp.send(word("PTTL"), key);
+        resp.send(Pipeline.words("TYPE", key));
+        resp.send(Pipeline.words("PTTL", key));
         sendMemoryUsage(resp, key);
         var replies = resp.replies(3);
         return new ScannedKey(
@@ -197,9 +197,5 @@ public final class KeyScan {
                 replies.getLast() instanceof Long bytes ? bytes : 0,
                 replies.get(1) instanceof Long ttl ? ttl : -1,
                 rank);
-    }
-
-    private static byte[] word(String text) {
-        return text.getBytes(US_ASCII);
     }
 }

@@ -72,7 +72,7 @@ final class KeyBrowser {
             try (var resp = new ServerConnection(view.address(masters.get(shard)), session.credentials)) {
                 do {
                     var reply = resp.callBytes(
-                            TIMEOUT_MS, words("SCAN", position, "MATCH", match, "COUNT", Integer.toString(SCAN_KEYS)));
+                            TIMEOUT_MS, List.of(Pipeline.words("SCAN", position.getBytes(UTF_8), "MATCH", match.getBytes(UTF_8), "COUNT", SCAN_KEYS)));
                     if (!(reply instanceof List<?> parts && parts.getLast() instanceof List<?> keys)) {
                         throw new OperatorException(Replies.require(reply));
                     }
@@ -297,13 +297,5 @@ final class KeyBrowser {
             throw new OperatorException("the key does not exist any more");
         }
         return reply;
-    }
-
-    private static List<byte[]> words(String... words) {
-        var bytes = new ArrayList<byte[]>();
-        for (var word : words) {
-            bytes.add(word.getBytes(UTF_8));
-        }
-        return bytes;
     }
 }

@@ -17,9 +17,13 @@ import io.redpoll.node.shard.ReplicationChain;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.LoadLimit;
 import io.redpoll.node.store.ReplicaFullException;
+import io.redpoll.platform.net.HostLookups;
 import io.redpoll.platform.net.OutgoingSocket;
 import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.error.ErrorText;
+import io.redpoll.proto.resp.CommandEncoder;
+import io.redpoll.proto.resp.RespClient;
 import io.redpoll.proto.resp.SnapshotTransfer;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
@@ -53,6 +57,7 @@ final class PsyncLink implements MasterLink {
     private static final Logger LOG = Logger.getLogger(PsyncLink.class.getName());
     private static final int PART_BYTES = 64 << 10;
     private static final int CONNECT_MS_MAX = 5_000;
+    private static final RespClient.Buffers BUFFERS = new RespClient.Buffers(64 << 10, 0);
     private static final long RETRY_MS_MIN = 100;
     private static final long RETRY_MS_MAX = 1_000;
 
@@ -225,9 +230,12 @@ final class PsyncLink implements MasterLink {
         if (stopped) {
             return;
         }
-        try (var connection =
-                new MasterConnection(plainSocket, master, config, masters.tls(), Math.min(CONNECT_MS_MAX, timeoutMs))) {
-            var kind = connection.ask("REPLCONF", SyncCommands.HAS_KEYS, "1");
+        var address = new HostAndPort(master.host(), master.port());
+        int connectMs = Math.min(CONNECT_MS_MAX, timeoutMs);
+        try (var connection = RespClient.connect(
+                plainSocket, HostLookups.MEMBERS, address, connectMs, masters.tls()::toServer, BUFFERS)) {
+            login(connection, config);
+            var kind = ask(connection, "REPLCONF", SyncCommands.HAS_KEYS, "1");
             if (kind.startsWith("+") || kind.endsWith(SyncCommands.NO_KEYS)) {
                 masters.switchToGrpc(this, kind.startsWith("+"));
                 throw new IOException("it is a Redpoll node now, switching to gRPC");
@@ -244,21 +252,38 @@ final class PsyncLink implements MasterLink {
         }
     }
 
-    private void handshake(MasterConnection connection, ReplicationConfig config) throws IOException {
-        connection.ask("REPLCONF", "listening-port", Integer.toString(masters.port()));
-        if (!config.announceHost().isEmpty()) {
-            connection.ask("REPLCONF", "ip-address", config.announceHost());
+    private static void login(RespClient connection, ReplicationConfig config) throws IOException {
+        if (config.masterPassword().isEmpty()) {
+            return;
         }
-        connection.ask("REPLCONF", "capa", "eof", "capa", "psync2");
-        connection.ask("REPLCONF", "version", VALKEY_VERSION); // Redis refuses this option
+        var reply = ask(connection, CommandEncoder.auth(config.masterUser(), config.masterPassword()));
+        if (reply.startsWith("-")) {
+            // Operators search the log for these words.
+            throw new IOException("Unable to AUTH to MASTER: " + reply.substring(1));
+        }
+    }
+
+    /// Sends a command and returns the reply, which is one line.
+    private static String ask(RespClient connection, String... words) throws IOException {
+        connection.send(words);
+        return SnapshotTransfer.line(connection.in());
+    }
+
+    private void handshake(RespClient connection, ReplicationConfig config) throws IOException {
+        ask(connection, "REPLCONF", "listening-port", Integer.toString(masters.port()));
+        if (!config.announceHost().isEmpty()) {
+            ask(connection, "REPLCONF", "ip-address", config.announceHost());
+        }
+        ask(connection, "REPLCONF", "capa", "eof", "capa", "psync2");
+        ask(connection, "REPLCONF", "version", VALKEY_VERSION); // Redis refuses this option
     }
 
     /// Asks for the commands that are missing here. If the master does not have them any more, asks for all data.
-    private void synchronize(MasterConnection connection) throws IOException, InterruptedException {
+    private void synchronize(RespClient connection) throws IOException, InterruptedException {
         var known = position;
         var reply = known.isKnown()
-                ? connection.ask("PSYNC", known.replicationId(), Long.toString(known.offset() + 1))
-                : connection.ask("PSYNC", "?", "-1");
+                ? ask(connection, "PSYNC", known.replicationId(), Long.toString(known.offset() + 1))
+                : ask(connection, "PSYNC", "?", "-1");
         var words = reply.split(" ", -1);
         if (words[0].equals("+CONTINUE") && known.isKnown()) {
             position = words.length > 1 ? known.withReplicationId(words[1]) : known;
@@ -294,7 +319,7 @@ final class PsyncLink implements MasterLink {
 
     /// Receives an RDB file, loads it next to the current data, and then replaces the current data. If there is no
     /// memory for both, deletes the current data and loads the file again.
-    private void replaceAll(MasterConnection connection, RedisPosition next) throws IOException, InterruptedException {
+    private void replaceAll(RespClient connection, RedisPosition next) throws IOException, InterruptedException {
         fullRetryMs = Math.clamp(fullRetryMs * 2, RETRY_MS_MAX, FULL_RETRY_MS_MAX);
         var path = data.recovery().receivedRdb();
         var database = new AtomicInteger();
@@ -347,7 +372,7 @@ final class PsyncLink implements MasterLink {
         return new DataReplacement(data, newKeyspace, newEpoch()).run(libraries, () -> stopped);
     }
 
-    private void receiveFile(MasterConnection connection, Path path) throws IOException {
+    private void receiveFile(RespClient connection, Path path) throws IOException {
         masters.disk().delete(path);
         try (var file = masters.disk().append(path);
                 var out = new BufferedOutputStream(counting(Channels.newOutputStream(file)), PART_BYTES)) {
@@ -408,7 +433,7 @@ final class PsyncLink implements MasterLink {
         };
     }
 
-    private void receive(MasterConnection connection) throws IOException, InterruptedException {
+    private void receive(RespClient connection) throws IOException, InterruptedException {
         var part = new byte[PART_BYTES];
         while (!stopped) {
             int read = connection.in().read(part);
@@ -447,10 +472,10 @@ final class PsyncLink implements MasterLink {
     }
 
     /// Sends heartbeats while data is being loaded, because nothing else is sent then.
-    private void sendHeartbeats(MasterConnection connection) {
+    private void sendHeartbeats(RespClient connection) {
         try {
             while (!Thread.currentThread().isInterrupted()) {
-                connection.sendSignOfLife();
+                connection.sendRaw(new byte[] {'\n'}); // an empty line is not a command
                 data.time().parkNs(this, ACKNOWLEDGE_NS);
             }
         } catch (IOException e) {
@@ -458,7 +483,7 @@ final class PsyncLink implements MasterLink {
         }
     }
 
-    private void acknowledge(MasterConnection connection) {
+    private void acknowledge(RespClient connection) {
         try {
             while (!Thread.currentThread().isInterrupted()) {
                 sendAcknowledgement(connection);
@@ -469,7 +494,7 @@ final class PsyncLink implements MasterLink {
         }
     }
 
-    private void sendAcknowledgement(MasterConnection connection) throws IOException {
+    private void sendAcknowledgement(RespClient connection) throws IOException {
         var offset = Long.toString(position.offset());
         long durable = durableOffset();
         if (durable > 0) {
