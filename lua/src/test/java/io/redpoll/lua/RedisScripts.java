@@ -5,8 +5,6 @@ import io.redpoll.testing.Reply;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.RespCommands;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -17,14 +15,14 @@ public final class RedisScripts implements AutoCloseable {
     private final RedisServer server;
     private final RespClient client;
 
-    private RedisScripts(RedisServer server, Socket socket) throws IOException {
+    private RedisScripts(RedisServer server) throws IOException {
         this.server = server;
-        this.client = new RespClient(socket, StandardCharsets.ISO_8859_1, 0);
+        this.client = RespClient.latin1(server.port(), 0);
     }
 
     public static RedisScripts start() throws IOException {
         var server = new RedisServer(Files.createTempDirectory("redpoll-test"), "--lua-time-limit", "0");
-        return new RedisScripts(server, new Socket(InetAddress.getLoopbackAddress(), server.port()));
+        return new RedisScripts(server);
     }
 
     /// The result or error of a script. An error begins with `error: `; the prefix and suffix that Redis adds are

@@ -9,7 +9,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -53,8 +52,9 @@ public final class FakeClientPort implements AutoCloseable {
         try (client) {
             client.setTcpNoDelay(true);
             var in = new BufferedInputStream(client.getInputStream());
+            var commands = new ReplyReader(in, UTF_8);
             while (!listener.isClosed()) {
-                var command = read(in);
+                var command = commands.read().items().stream().map(Reply::text).toList();
                 if (command.getFirst().equals("UPGRADE")) {
                     forward(client, in);
                     return;
@@ -66,26 +66,6 @@ public final class FakeClientPort implements AutoCloseable {
         } finally {
             sockets.remove(client);
         }
-    }
-
-    private static List<String> read(InputStream in) throws IOException {
-        var words = new ArrayList<String>();
-        for (int count = length(in); count > 0; count--) {
-            words.add(new String(in.readNBytes(length(in)), UTF_8));
-            in.skipNBytes(2);
-        }
-        return words;
-    }
-
-    private static int length(InputStream in) throws IOException {
-        var line = new StringBuilder();
-        for (int next = in.read(); next != '\n'; next = in.read()) {
-            if (next < 0) {
-                throw new IOException("the client has closed the connection");
-            }
-            line.append((char) next);
-        }
-        return Integer.parseInt(line.substring(1).strip());
     }
 
     private void forward(Socket client, InputStream in) throws IOException {

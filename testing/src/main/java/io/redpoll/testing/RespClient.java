@@ -48,6 +48,12 @@ public final class RespClient implements AutoCloseable {
         replies = new ReplyReader(in, charset);
     }
 
+    /// A client of a local port for which each character of a string is one byte.
+    public static RespClient latin1(int port, int timeoutMs) throws IOException {
+        return new RespClient(
+                new Socket(InetAddress.getLoopbackAddress(), port), StandardCharsets.ISO_8859_1, timeoutMs);
+    }
+
     /// Sends a command and returns its reply.
     public String ask(String line) throws IOException {
         send(line);

@@ -1,6 +1,5 @@
 package io.redpoll.testing;
 
-import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -32,14 +31,7 @@ public final class RespCommands {
 
     /// The bytes of one command.
     public static byte[] bytes(List<byte[]> words) {
-        var out = new ByteArrayOutputStream();
-        out.writeBytes(("*" + words.size() + "\r\n").getBytes(StandardCharsets.US_ASCII));
-        for (var word : words) {
-            out.writeBytes(("$" + word.length + "\r\n").getBytes(StandardCharsets.US_ASCII));
-            out.writeBytes(word);
-            out.write('\r');
-            out.write('\n');
-        }
-        return out.toByteArray();
+        var texts = words.stream().map(word -> new String(word, StandardCharsets.ISO_8859_1));
+        return text(texts.toList()).getBytes(StandardCharsets.ISO_8859_1);
     }
 }

@@ -72,7 +72,14 @@ final class KeyBrowser {
             try (var resp = new ServerConnection(view.address(masters.get(shard)), session.credentials)) {
                 do {
                     var reply = resp.callBytes(
-                            TIMEOUT_MS, List.of(Pipeline.words("SCAN", position.getBytes(UTF_8), "MATCH", match.getBytes(UTF_8), "COUNT", SCAN_KEYS)));
+                            TIMEOUT_MS,
+                            List.of(Pipeline.words(
+                                    "SCAN",
+                                    position.getBytes(UTF_8),
+                                    "MATCH",
+                                    match.getBytes(UTF_8),
+                                    "COUNT",
+                                    SCAN_KEYS)));
                     if (!(reply instanceof List<?> parts && parts.getLast() instanceof List<?> keys)) {
                         throw new OperatorException(Replies.require(reply));
                     }

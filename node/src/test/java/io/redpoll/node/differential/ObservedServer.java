@@ -7,9 +7,6 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.Reply;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -191,8 +188,7 @@ final class ObservedServer implements AutoCloseable {
 
     /// Connects to a server. Arguments and replies are in Latin-1: one character for each byte.
     static RespClient connect(int port) throws IOException {
-        return new RespClient(
-                new Socket(InetAddress.getLoopbackAddress(), port), StandardCharsets.ISO_8859_1, TIMEOUT_MS);
+        return RespClient.latin1(port, TIMEOUT_MS);
     }
 
     private static void send(RespClient connection, List<Command> commands) throws IOException {

@@ -4,6 +4,7 @@ import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.JournalConfig.Fsync;
 import io.redpoll.node.config.JournalConfigs;
 import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.resp.CommandEncoder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -76,14 +77,7 @@ final class AofNode implements AutoCloseable {
     }
 
     static String resp(String... words) {
-        var text = new StringBuilder("*").append(words.length).append("\r\n");
-        for (var word : words) {
-            text.append('$')
-                    .append(word.getBytes(StandardCharsets.UTF_8).length)
-                    .append("\r\n");
-            text.append(word).append("\r\n");
-        }
-        return text.toString();
+        return new String(CommandEncoder.encode(words), StandardCharsets.UTF_8);
     }
 
     long set(int db, String key, String value) {

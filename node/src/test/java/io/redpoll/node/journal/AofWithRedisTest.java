@@ -9,10 +9,10 @@ import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.JournalConfigs;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -101,7 +101,7 @@ class AofWithRedisTest {
         private final RespClient client;
 
         Redis(Path directory, String... more) throws IOException {
-            int port = freePort();
+            int port = Ports.take();
             var line = new ArrayList<>(List.of("redis-server", "--port", Integer.toString(port), "--bind"));
             line.addAll(List.of("127.0.0.1", "--dir", directory.toString(), "--appendonly", "yes", "--save", ""));
             line.addAll(List.of(more));
@@ -117,12 +117,6 @@ class AofWithRedisTest {
             } catch (Throwable failed) {
                 process.destroy();
                 throw failed;
-            }
-        }
-
-        private static int freePort() throws IOException {
-            try (var free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                return free.getLocalPort();
             }
         }
 

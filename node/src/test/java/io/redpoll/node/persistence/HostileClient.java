@@ -1,6 +1,7 @@
 package io.redpoll.node.persistence;
 
 import io.redpoll.node.command.RandomCalls;
+import io.redpoll.proto.resp.CommandEncoder;
 import io.redpoll.testing.ReplyReader;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -120,16 +121,7 @@ final class HostileClient implements Runnable, AutoCloseable {
 
     private void send(List<byte[]> call, BufferedOutputStream out) throws IOException {
         note(call);
-        line("*" + call.size(), out);
-        for (var word : call) {
-            line("$" + word.length, out);
-            out.write(word);
-            line("", out);
-        }
-    }
-
-    private static void line(String text, BufferedOutputStream out) throws IOException {
-        out.write((text + "\r\n").getBytes(StandardCharsets.ISO_8859_1));
+        CommandEncoder.write(out, call);
     }
 
     private void note(List<byte[]> call) {

@@ -5,9 +5,6 @@ import io.redpoll.testing.RespClient;
 import io.redpoll.testing.RespCommands;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 
 /// A [RespClient] without checked exceptions, which shows replies without their types: `[a, b]`, `nil`.
 public final class TestClient implements AutoCloseable {
@@ -16,12 +13,7 @@ public final class TestClient implements AutoCloseable {
     private final RespClient client;
 
     public TestClient(int port) {
-        try {
-            var socket = new Socket(InetAddress.getLoopbackAddress(), port);
-            client = new RespClient(socket, StandardCharsets.ISO_8859_1, TIMEOUT_MS);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        client = unchecked(() -> RespClient.latin1(port, TIMEOUT_MS));
     }
 
     /// Sends a command, whose arguments are separated by spaces.
@@ -41,28 +33,16 @@ public final class TestClient implements AutoCloseable {
 
     /// Whether there is data that was not read yet.
     boolean hasReply() {
-        try {
-            return client.hasData();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return unchecked(client::hasData);
     }
 
     /// Waits for the next byte. Returns true if the node closes the connection instead of sending one.
     boolean isClosedByNode() {
-        try {
-            return client.isClosedByServer();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return unchecked(client::isClosedByServer);
     }
 
     public String read() {
-        try {
-            return text(client.readReply());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return unchecked(() -> text(client.readReply()));
     }
 
     private static String text(Reply reply) {
@@ -72,6 +52,18 @@ public final class TestClient implements AutoCloseable {
             case '*' -> reply.items().stream().map(TestClient::text).toList().toString();
             default -> throw new IllegalStateException(reply.toString());
         };
+    }
+
+    private interface Step<T> {
+        T run() throws IOException;
+    }
+
+    private static <T> T unchecked(Step<T> step) {
+        try {
+            return step.run();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     @Override

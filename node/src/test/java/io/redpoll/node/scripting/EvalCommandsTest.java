@@ -2,18 +2,13 @@ package io.redpoll.node.scripting;
 
 import static io.redpoll.node.Transcript.transcript;
 import static io.redpoll.node.Transcript.transcriptOfOurs;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.node.server.LogWatch;
 import io.redpoll.testing.RespClient;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.InetAddress;
-import java.net.Socket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -109,12 +104,9 @@ class EvalCommandsTest {
         "error('\\xff'), -ERR user_script:1: ÿ script",
     })
     void repliesAreBinarySafe(String script, String reply) throws IOException {
-        try (var socket = new Socket(InetAddress.getLoopbackAddress(), TestServers.nodePort());
-                var client = new RespClient(socket)) {
-            client.send("EVAL \"" + script + "\" 0");
-            var lines = new BufferedReader(new InputStreamReader(socket.getInputStream(), ISO_8859_1));
-            var first = lines.readLine();
-            var line = first.startsWith("*") ? lines.readLine() : first;
+        try (var client = RespClient.latin1(TestServers.nodePort(), 60_000)) {
+            var received = client.ask("EVAL \"" + script + "\" 0");
+            var line = received.startsWith("[") ? received.substring(1) : received;
             assertTrue(line.startsWith(reply), line);
         }
     }

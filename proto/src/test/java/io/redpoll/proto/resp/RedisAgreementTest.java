@@ -7,8 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.Seed;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -38,27 +42,46 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Needs(REAL_SERVER)
 class RedisAgreementTest {
-    private @Nullable LocalRedis open;
-    private @Nullable LocalRedis guarded;
+    private @Nullable RedisServer open;
+    private @Nullable RedisServer guarded;
 
     @BeforeAll
     void startRedis(@TempDir Path directory) throws IOException, InterruptedException {
-        open = new LocalRedis(Files.createDirectory(directory.resolve("open")));
-        guarded = new LocalRedis(Files.createDirectory(directory.resolve("guarded")), "--requirepass", "secret");
+        open = new RedisServer(Files.createDirectory(directory.resolve("open")));
+        guarded = new RedisServer(Files.createDirectory(directory.resolve("guarded")), "--requirepass", "secret");
     }
 
     @AfterAll
     void stopRedis() {
-        for (var redis : new LocalRedis[] {open, guarded}) {
+        for (var redis : new RedisServer[] {open, guarded}) {
             if (redis != null) {
                 redis.close();
             }
         }
     }
 
-    private static String answer(@Nullable LocalRedis redis, String request) throws IOException {
-        assertNotNull(redis);
-        return redis.ask(request);
+    /// Sends raw bytes on a new connection, and returns all that the server replies. Each character is one byte.
+    private static String answer(@Nullable RedisServer server, String request) throws IOException {
+        assertNotNull(server);
+        try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+            try {
+                socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
+                socket.shutdownOutput();
+            } catch (IOException closedAlready) {
+                // The server has already sent the reason.
+            }
+            var answer = new StringBuilder();
+            try {
+                for (int next = socket.getInputStream().read();
+                        next >= 0;
+                        next = socket.getInputStream().read()) {
+                    answer.append((char) next);
+                }
+            } catch (IOException reset) {
+                // The server has closed the connection before it had read everything.
+            }
+            return answer.toString();
+        }
     }
 
     private static String error(String input, RespLimits limits) {
