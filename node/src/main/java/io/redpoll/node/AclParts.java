@@ -30,7 +30,8 @@ final class AclParts {
                 cluster == null ? UserChanges.Cluster.NONE : cluster.users(peerRights));
     }
 
-    /// Loads the configured users, whose rules name commands. In a cluster, also follows the users in the cluster map.
+    /// Loads the configured users, whose rules name commands. In a cluster, also follows the users in the cluster
+    /// map.
     ///
     /// @throws IOException if the users are invalid
     void loadUsers(CommandTable commands, Path stateDirectory) throws IOException {

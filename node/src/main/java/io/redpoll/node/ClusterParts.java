@@ -52,11 +52,11 @@ final class ClusterParts implements AutoCloseable {
     private final Keyspace keyspace;
     private final Counters counters;
     private final ControlLink control;
-    private final ClusterMeetService joining;
-    private final ReturningSlotGuard formerSlots;
+    private final ClusterMeetService meetService;
+    private final ReturningSlotGuard returningSlots;
     private final FailoverReadiness readiness;
     private final SlotOwnership slotOwnership;
-    private final StaleKeyCleaner oldCopies;
+    private final StaleKeyCleaner staleKeys;
     private final SlotReceiver slotReceiver;
     private final SlotMigrations slotMigrations;
     private final SlotImports slotImports;
@@ -86,22 +86,22 @@ final class ClusterParts implements AutoCloseable {
         var sentinels = new SentinelHosting(
                 control, directory, peerParts.server, peers, peerParts.tls, MonotonicClock.SYSTEM, mapThread);
         keyspace.retain(slot -> state.slots().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
-        oldCopies = new StaleKeyCleaner(state, keyspace, dispatch.internalClients);
+        staleKeys = new StaleKeyCleaner(state, keyspace, dispatch.internalClients);
         slotReceiver = new SlotReceiver(
                 state,
                 keyspace,
                 journal,
                 dispatch.internalClients,
                 dispatch.flushCount::get,
-                oldCopies,
+                staleKeys,
                 control::applyNow,
                 member::isSafe);
-        formerSlots = new ReturningSlotGuard(state, peers, keyspace, slotReceiver::deleteCopies);
+        returningSlots = new ReturningSlotGuard(state, peers, keyspace, slotReceiver::deleteCopies);
         var ownShard = new ClusterMeetService.OwnShard(member::shardId, member::isMaster, () -> keyspace.size(0) > 0);
-        joining = new ClusterMeetService(state, control, sentinels, peers, formerSlots, ownShard);
+        meetService = new ClusterMeetService(state, control, sentinels, peers, returningSlots, ownShard);
         readiness = new FailoverReadiness(state, peers, member::isSyncedWith, MonotonicClock.SYSTEM);
         slotOwnership = new SlotOwnership(
-                state, control, peers, formerSlots, keyspace, dispatch.keysInTransit::hasAnyIn, clock);
+                state, control, peers, returningSlots, keyspace, dispatch.keysInTransit::hasAnyIn, clock);
         slotMigrations = new SlotMigrations(
                 state,
                 keyspace,
@@ -154,7 +154,7 @@ final class ClusterParts implements AutoCloseable {
         return List.of(
                 new BusService(channels),
                 slotReceiver,
-                joining,
+                meetService,
                 new SlotBalanceService(
                         state,
                         keyspace,
@@ -167,16 +167,16 @@ final class ClusterParts implements AutoCloseable {
         return control;
     }
 
-    ClusterMeetService joining() {
-        return joining;
+    ClusterMeetService meetService() {
+        return meetService;
     }
 
     SlotOwnership slotOwnership() {
         return slotOwnership;
     }
 
-    StaleKeyCleaner oldCopies() {
-        return oldCopies;
+    StaleKeyCleaner staleKeys() {
+        return staleKeys;
     }
 
     SlotMigrations slotMigrations() {
@@ -193,7 +193,7 @@ final class ClusterParts implements AutoCloseable {
     /// @return null if the node is empty now, otherwise an error message
     @Nullable
     String deleteOldCopies(String otherKeys) {
-        return formerSlots.deleteAllHere(otherKeys);
+        return returningSlots.deleteAllHere(otherKeys);
     }
 
     /// The commands that exist only in cluster mode.
@@ -207,7 +207,7 @@ final class ClusterParts implements AutoCloseable {
                         () -> RebalanceConfig.of(config).isCostShown()),
                 new SlotMigrationCommands(state, slotMigrations),
                 new SlotImportCommands(state, slotImports, slotMigrations),
-                new TopologyCommands(state, control, joining, formerSlots, readiness));
+                new TopologyCommands(state, control, meetService, returningSlots, readiness));
     }
 
     /// Sends changes of users to the other nodes.
@@ -233,7 +233,7 @@ final class ClusterParts implements AutoCloseable {
     /// Closes the connections. Tasks that are already on the map thread continue until [#stopThread()].
     @Override
     public void close() {
-        joining.close();
+        meetService.close();
         slotImports.close();
         control.close();
         bus.close();

@@ -13,7 +13,8 @@ import java.util.function.Supplier;
 /// The objects that most parts of a node need. Only the classes that construct a node use this record.
 ///
 /// @param commands not called before all parts exist, because the commands need the parts
-/// @param timer ends commands and pauses at their time limits, so its tasks must never wait for a command or the disk
+/// @param timer ends commands and pauses at their time limits, so its tasks must never wait for a command or the
+///     disk
 record Core(
         Config config,
         ServingState state,

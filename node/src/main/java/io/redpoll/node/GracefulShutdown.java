@@ -35,9 +35,9 @@ final class GracefulShutdown implements Shutdown {
 
     private final ServingState state;
     private final ShutdownRewrite firstRewrite;
-    private final ShutdownFailover handOver;
+    private final ShutdownFailover failover;
     private final Pauses pauses;
-    private final ShutdownCatchUp lastWrites;
+    private final ShutdownCatchUp replicaCatchUp;
     private final Saver saver;
     private final SlotLocks locks;
     private final Node node;
@@ -59,17 +59,17 @@ final class GracefulShutdown implements Shutdown {
     GracefulShutdown(
             ServingState state,
             ShutdownRewrite firstRewrite,
-            ShutdownFailover handOver,
+            ShutdownFailover failover,
             Pauses pauses,
-            ShutdownCatchUp lastWrites,
+            ShutdownCatchUp replicaCatchUp,
             Saver saver,
             SlotLocks locks,
             Node node) {
         this.state = state;
         this.firstRewrite = firstRewrite;
-        this.handOver = handOver;
+        this.failover = failover;
         this.pauses = pauses;
-        this.lastWrites = lastWrites;
+        this.replicaCatchUp = replicaCatchUp;
         this.saver = saver;
         this.locks = locks;
         this.node = node;
@@ -138,8 +138,8 @@ final class GracefulShutdown implements Shutdown {
         if (!awaitFirstRewrite(force) || !leaveShard(now)) {
             return false;
         }
-        if (saving == Saving.YES || (saving == Saving.AS_CONFIGURED && saver.savesByItself())) {
-            lastWrites.pause().join(); // a write after the snapshot would be lost
+        if (saving == Saving.YES || (saving == Saving.AS_CONFIGURED && saver.savesAutomatically())) {
+            replicaCatchUp.pause().join(); // a write after the snapshot would be lost
             if (hasGivenUp) {
                 return true; // the node is closing, and has stopped a script half-way
             }
@@ -149,7 +149,7 @@ final class GracefulShutdown implements Shutdown {
             isSaving = false;
             if (!isSaved && !force && !hasGivenUp) {
                 LOG.log(Level.WARNING, "Error trying to save the DB, can't exit.");
-                lastWrites.resume();
+                replicaCatchUp.resume();
                 return false;
             }
         }
@@ -213,7 +213,7 @@ final class GracefulShutdown implements Shutdown {
 
     @Override
     public boolean abort() {
-        return firstRewrite.abort() || handOver.abort() || lastWrites.abort();
+        return firstRewrite.abort() || failover.abort() || replicaCatchUp.abort();
     }
 
     private boolean awaitFirstRewrite(boolean force) {
@@ -231,14 +231,14 @@ final class GracefulShutdown implements Shutdown {
     /// @return false if the shutdown was aborted
     private boolean leaveShard(boolean now) {
         try {
-            return switch (handOver.run(now)) {
+            return switch (failover.run(now)) {
                 case DONE -> {
                     // Clients whose commands were held back get their replies before their connections end.
                     pauses.awaitEnd(HELD_BACK_SECONDS, TimeUnit.SECONDS);
                     node.drain();
                     yield true;
                 }
-                case NOT_DONE -> now || lastWrites.await();
+                case NOT_DONE -> now || replicaCatchUp.await();
                 case ABORTED -> false;
             };
         } catch (InterruptedException e) {

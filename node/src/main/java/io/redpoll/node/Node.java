@@ -37,8 +37,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// A data node: constructs its parts with `new`, lowest packages first, starts them, and closes them in the opposite
-/// order.
+/// A data node: constructs its parts with `new`, lowest packages first, starts them, and closes them in the
+/// opposite order.
 public final class Node implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Node.class.getName());
 
@@ -222,7 +222,7 @@ public final class Node implements AutoCloseable {
         periodicTasks.start();
         peers.server.offer(peerServices().toArray(BindableService[]::new));
         if (cluster != null) {
-            cluster.joining().start();
+            cluster.meetService().start();
         }
         state.lift(ServingState.LOADING); // last, because clients may write from here on
         if (serverConfig.port() != 0) {
@@ -315,7 +315,7 @@ public final class Node implements AutoCloseable {
     @Override
     public void close() {
         if (cluster != null) {
-            cluster.joining().resignSentinel();
+            cluster.meetService().resignSentinel();
         }
         maintenance.defragmenter.close();
         server.close();

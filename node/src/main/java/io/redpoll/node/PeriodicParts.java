@@ -42,7 +42,7 @@ final class PeriodicParts implements AutoCloseable {
         blocking.add(replication.migrator::closeIdle);
         if (cluster != null) {
             blocking.add(cluster.slotMigrations()::tick);
-            blocking.add(cluster.oldCopies()::tick);
+            blocking.add(cluster.staleKeys()::tick);
             blocking.add(() -> acl.changes.publishEdits(core.commands().get()));
         }
 
@@ -54,8 +54,8 @@ final class PeriodicParts implements AutoCloseable {
         quick.add(scripting.scripts()::followCeiling);
     }
 
-    /// Creates a timer that removes cancelled tasks at once. Most timeouts of blocked clients are cancelled, and must
-    /// not stay in memory until they are due.
+    /// Creates a timer that removes cancelled tasks at once. Most timeouts of blocked clients are cancelled, and
+    /// must not stay in memory until they are due.
     static ScheduledThreadPoolExecutor newTimer(String name) {
         var timer = new ScheduledThreadPoolExecutor(
                 1, Thread.ofPlatform().name(name).daemon().factory());

@@ -16,7 +16,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 
-/// The parts that hold a node's data: the keyspace, the journal, the disk, and the directory with the node's identity.
+/// The parts that hold a node's data: the keyspace, the journal, the disk, and the directory with the node's
+/// identity.
 final class StorageParts {
     final Slab slab;
     final KeyspaceConfig keyspaceConfig;

@@ -69,7 +69,7 @@ public final class CommandLogs {
     @Nullable
     HotKeys runningHotKeySearch(long nowNs) {
         var search = hotKeys.get();
-        return search != null && search.goesOn(nowNs) ? search : null;
+        return search != null && search.isRunning(nowNs) ? search : null;
     }
 
     /// The thresholds, prepared for quick comparisons: −1 is replaced by a number that is never reached.

@@ -171,19 +171,19 @@ public final class BitFieldCommands implements Family {
         // SET does not depend on the former value.
         long base = isSet ? 0 : old;
         long sum = base + operand;
-        int side = side(base, operand, sum, type, isSet);
-        if (side != 0 && overflow == Overflow.FAIL) {
+        int overflowDirection = overflowDirection(base, operand, sum, type, isSet);
+        if (overflowDirection != 0 && overflow == Overflow.FAIL) {
             call.reply().nil();
             return false;
         }
-        long written = fitting(sum, side, type, overflow);
+        long written = fitting(sum, overflowDirection, type, overflow);
         Bits.putField(value.address(), offset, Math.abs(type), written);
         call.reply().integer(isSet ? old : written);
         return written != old;
     }
 
     /// Checks for overflow: returns 1 if the exact sum is too large for the type, -1 if it is too small, otherwise 0.
-    private static int side(long base, long operand, long sum, int type, boolean isSet) {
+    private static int overflowDirection(long base, long operand, long sum, int type, boolean isSet) {
         if (((base ^ sum) & (operand ^ sum)) < 0) {
             return operand > 0 ? 1 : -1;
         }
@@ -198,12 +198,12 @@ public final class BitFieldCommands implements Family {
         return 0;
     }
 
-    private static long fitting(long sum, int side, int type, Overflow overflow) {
-        if (side == 0) {
+    private static long fitting(long sum, int overflowDirection, int type, Overflow overflow) {
+        if (overflowDirection == 0) {
             return sum;
         }
         if (overflow == Overflow.SAT) {
-            return side > 0 ? max(type) : min(type);
+            return overflowDirection > 0 ? max(type) : min(type);
         }
         int unused = 64 - Math.abs(type);
         return type < 0 ? sum << unused >> unused : sum << unused >>> unused;

@@ -143,8 +143,8 @@ public final class BitmapCommands implements Family {
         long from = begin(start, size);
         long to = end(end, size);
         long found = Bits.position(value.address(), bit, from * unit, (to + 1) * unit);
-        boolean isBehind = found < 0 && bit == 0 && !isEndGiven && from <= to;
-        call.reply().integer(isBehind ? size * unit : found);
+        boolean isPastEnd = found < 0 && bit == 0 && !isEndGiven && from <= to;
+        call.reply().integer(isPastEnd ? size * unit : found);
     }
 
     private static void expect(Call call, long bytes) {

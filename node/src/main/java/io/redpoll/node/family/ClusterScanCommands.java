@@ -80,7 +80,7 @@ public final class ClusterScanCommands implements Family {
         }
         int[] only = {ANY_SLOT};
         int[] type = {ScanCommands.ANY_TYPE};
-        var options = ScanOptions.readBehindCursor(call, 2, other -> {
+        var options = ScanOptions.readAfterCursor(call, 2, other -> {
             if (other.is("SLOT") && other.has(1)) {
                 if (only[0] != ANY_SLOT) {
                     throw CommandException.error("SLOT option can only be specified once");
@@ -107,8 +107,8 @@ public final class ClusterScanCommands implements Family {
         }
         int mark = reply.size();
         var found = new Filter(call, options.pattern(), type[0], reply::bulk);
-        IntPredicate mayGoOn = only[0] == ANY_SLOT ? isServed : next -> false;
-        long next = call.keys().scanFrom(slot, position(cursor), options.count(), mayGoOn, found);
+        IntPredicate mayContinue = only[0] == ANY_SLOT ? isServed : next -> false;
+        long next = call.keys().scanFrom(slot, position(cursor), options.count(), mayContinue, found);
         int nextSlot = (int) next & (HashSlot.COUNT - 1);
         boolean isAtEnd = next < 0 || (only[0] != ANY_SLOT && nextSlot != slot);
         reply.arrayFrom(mark, found.count());

@@ -23,7 +23,7 @@ public final class ExpiryCommands implements Family {
     /// Replies with 1, or 0 if there is no key or the condition does not hold. Journalled as PEXPIREAT, or as DEL if
     /// the time has passed.
     void expire(Call call) {
-        expireAt(call, true, true);
+        expireAt(call, ExpiryForm.EX);
     }
 
     final Command pexpire = writes("pexpire key milliseconds:integer " + CONDITION, FAST)
@@ -33,7 +33,7 @@ public final class ExpiryCommands implements Family {
 
     /// Like [#expire(Call)].
     void pexpire(Call call) {
-        expireAt(call, false, true);
+        expireAt(call, ExpiryForm.PX);
     }
 
     final Command expireat = writes("expireat key unix-time-seconds:unix-time " + CONDITION, FAST)
@@ -43,7 +43,7 @@ public final class ExpiryCommands implements Family {
 
     /// Like [#expire(Call)].
     void expireat(Call call) {
-        expireAt(call, true, false);
+        expireAt(call, ExpiryForm.EXAT);
     }
 
     final Command pexpireat = writes("pexpireat key unix-time-milliseconds:unix-time " + CONDITION, FAST)
@@ -53,10 +53,10 @@ public final class ExpiryCommands implements Family {
 
     /// Like [#expire(Call)].
     void pexpireat(Call call) {
-        expireAt(call, false, false);
+        expireAt(call, ExpiryForm.PXAT);
     }
 
-    private static void expireAt(Call call, boolean seconds, boolean relative) {
+    private static void expireAt(Call call, ExpiryForm form) {
         var key = call.at(1);
         boolean onlyWithout = false;
         boolean onlyWith = false;
@@ -82,7 +82,7 @@ public final class ExpiryCommands implements Family {
         if (onlyLater && onlyEarlier) {
             throw CommandException.error("GT and LT options at the same time are not compatible");
         }
-        long at = ExpiryParser.absolute(call, call.longAt(2), seconds, relative);
+        long at = ExpiryParser.toUnixMs(call, call.longAt(2), form);
         long current = call.keys().expiresAt(key);
         boolean expires = current >= 0;
         boolean holds = current != -2

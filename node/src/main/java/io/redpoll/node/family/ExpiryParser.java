@@ -19,9 +19,8 @@ final class ExpiryParser {
     /// @return milliseconds since 1970
     /// @throws CommandException if it is not a positive number, or does not fit
     static long read(Call call, Options options) {
-        boolean seconds = options.is("EX") || options.is("EXAT");
-        boolean relative = options.is("EX") || options.is("PX");
-        return positive(call, options.number(), seconds, relative);
+        var form = ExpiryForm.of(options);
+        return positiveToUnixMs(call, options.number(), form);
     }
 
     /// Like [#read(Call, Options)], for the option at `index`; returns [Strings#NO_EXPIRY] if `index` is 0. As in
@@ -37,20 +36,20 @@ final class ExpiryParser {
 
     /// Converts a time to milliseconds since 1970. As for SET, zero and negative numbers are errors (t_string.c,
     /// getExpireMillisecondsOrReply).
-    static long positive(Call call, long amount, boolean seconds, boolean relative) {
+    static long positiveToUnixMs(Call call, long amount, ExpiryForm form) {
         if (amount <= 0) {
             throw CommandException.invalidExpire(call.command().name);
         }
-        return absolute(call, amount, seconds, relative);
+        return toUnixMs(call, amount, form);
     }
 
     /// Milliseconds since 1970.
     ///
     /// @throws CommandException if that does not fit 64 bits
-    static long absolute(Call call, long amount, boolean seconds, boolean relative) {
+    static long toUnixMs(Call call, long amount, ExpiryForm form) {
         try {
-            long ms = seconds ? Math.multiplyExact(amount, 1000L) : amount;
-            return relative ? Math.addExact(ms, call.clockMs()) : ms;
+            long ms = form.isInSeconds() ? Math.multiplyExact(amount, 1000L) : amount;
+            return form.isRelative() ? Math.addExact(ms, call.clockMs()) : ms;
         } catch (ArithmeticException e) {
             throw CommandException.invalidExpire(call.command().name);
         }

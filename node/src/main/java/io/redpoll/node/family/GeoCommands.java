@@ -54,7 +54,7 @@ public final class GeoCommands implements Family {
             throw SYNTAX;
         }
         for (int i = from; i < call.count(); i += 3) {
-            placeAt(call, i);
+            positionAt(call, i);
         }
         add(call, from, nx, xx, ch);
     }
@@ -65,7 +65,7 @@ public final class GeoCommands implements Family {
         int added = 0;
         int moved = 0;
         for (int i = from; i < call.count(); i += 3) {
-            double score = placeAt(call, i);
+            double score = positionAt(call, i);
             var member = call.at(i + 2);
             double before = set.score(member);
             boolean isNew = Double.isNaN(before);
@@ -81,16 +81,16 @@ public final class GeoCommands implements Family {
     }
 
     /// The score of the position given by the longitude at an index and the latitude after it.
-    private static long placeAt(Call call, int index) {
+    private static long positionAt(Call call, int index) {
         double longitude = Score.at(call, index);
         double latitude = Score.at(call, index + 1);
-        checkPlace(longitude, latitude);
+        checkPosition(longitude, latitude);
         return GeoHash.encode(longitude, latitude);
     }
 
     /// @throws CommandException if the longitude or latitude is out of range
-    static void checkPlace(double longitude, double latitude) {
-        if (!GeoHash.isPlace(longitude, latitude)) {
+    static void checkPosition(double longitude, double latitude) {
+        if (!GeoHash.isValidPosition(longitude, latitude)) {
             throw CommandException.invalidPlace(GeoUnit.inMessage(longitude), GeoUnit.inMessage(latitude));
         }
     }
@@ -110,12 +110,12 @@ public final class GeoCommands implements Family {
             if (Double.isNaN(score)) {
                 call.reply().nilArray();
             } else {
-                replyPlace(call, score);
+                replyPosition(call, score);
             }
         }
     }
 
-    static void replyPlace(Call call, double score) {
+    static void replyPosition(Call call, double score) {
         call.reply().array(2);
         call.reply().real(GeoUnit.coordinate(GeoHash.longitude(score)));
         call.reply().real(GeoUnit.coordinate(GeoHash.latitude(score)));

@@ -20,7 +20,7 @@ final class GeoHash {
 
     private GeoHash() {}
 
-    static boolean isPlace(double longitude, double latitude) {
+    static boolean isValidPosition(double longitude, double latitude) {
         return Math.abs(longitude) <= LONGITUDE_MAX && Math.abs(latitude) <= LATITUDE_MAX;
     }
 

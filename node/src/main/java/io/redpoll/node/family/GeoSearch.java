@@ -85,7 +85,7 @@ final class GeoSearch {
     private double @Nullable [] corners;
     private boolean withDistance;
     private boolean withHash;
-    private boolean withPlace;
+    private boolean withCoordinates;
     private boolean any;
     private boolean isSorted;
     private boolean isDescending;
@@ -145,7 +145,7 @@ final class GeoSearch {
     private void center(int index) {
         longitude = Score.at(call, index);
         latitude = Score.at(call, index + 1);
-        GeoCommands.checkPlace(longitude, latitude);
+        GeoCommands.checkPosition(longitude, latitude);
         hasCenter = true;
     }
 
@@ -204,7 +204,7 @@ final class GeoSearch {
         for (int i = 0; i < places.length; i += 2) {
             places[i] = Score.at(call, index + 1 + i);
             places[i + 1] = Score.at(call, index + 2 + i);
-            GeoCommands.checkPlace(places[i], places[i + 1]);
+            GeoCommands.checkPosition(places[i], places[i + 1]);
         }
         corners = places;
         return 1 + places.length;
@@ -225,7 +225,7 @@ final class GeoSearch {
         } else if (options.is("WITHHASH")) {
             withHash = true;
         } else if (options.is("WITHCOORD")) {
-            withPlace = true;
+            withCoordinates = true;
         } else if (options.is("ANY")) {
             any = true;
         } else if (options.is("ASC") || options.is("DESC")) {
@@ -294,7 +294,7 @@ final class GeoSearch {
     }
 
     private void check() {
-        if (destination != null && (withDistance || withHash || withPlace)) {
+        if (destination != null && (withDistance || withHash || withCoordinates)) {
             throw CommandException.storedWithout(
                     form == Form.SEARCH_STORE ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS");
         }
@@ -353,7 +353,7 @@ final class GeoSearch {
             long wanted = count == 0 ? found.count() : Math.min(count, found.count());
             call.reply().array((int) wanted);
             for (long left = wanted; left > 0 && found.next(); left--) {
-                double score = withHash || withPlace ? set.score(found.member()) : 0;
+                double score = withHash || withCoordinates ? set.score(found.member()) : 0;
                 reply(found.member(), score, Math.abs(found.score()));
             }
         }
@@ -414,7 +414,7 @@ final class GeoSearch {
 
     private void reply(Slice member, double score, double distance) {
         var reply = call.reply();
-        int parts = 1 + (withDistance ? 1 : 0) + (withHash ? 1 : 0) + (withPlace ? 1 : 0);
+        int parts = 1 + (withDistance ? 1 : 0) + (withHash ? 1 : 0) + (withCoordinates ? 1 : 0);
         if (parts > 1) {
             reply.array(parts);
         }
@@ -425,8 +425,8 @@ final class GeoSearch {
         if (withHash) {
             reply.integer((long) score);
         }
-        if (withPlace) {
-            GeoCommands.replyPlace(call, score);
+        if (withCoordinates) {
+            GeoCommands.replyPosition(call, score);
         }
     }
 

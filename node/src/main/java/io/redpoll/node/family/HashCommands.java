@@ -324,7 +324,7 @@ public final class HashCommands implements Family {
 
     private static void distinct(Call call, long count, boolean withValues, Hashes.FieldVisitor shown) {
         var hash = call.hashes();
-        if (RandomCount.isFew(call, count, hash.count())) {
+        if (RandomCount.shouldDrawOneByOne(call, count, hash.count())) {
             int mark = call.reply().size();
             beginFields(call, (int) count, withValues);
             try (var drawn = call.setBuilder().begin()) {

@@ -49,7 +49,7 @@ public final class HashExpiryCommands implements Family {
     /// 2 if the field was deleted because the time is in the past, -2 if there is no such field. Journalled as
     /// HPEXPIREAT of the fields that now expire.
     void hexpire(Call call) {
-        expireAt(call, true, true);
+        expireAt(call, ExpiryForm.EX);
     }
 
     final Command hpexpire = writes("hpexpire key milliseconds:integer" + CONDITION + FIELDS, GROWS, FAST)
@@ -59,7 +59,7 @@ public final class HashExpiryCommands implements Family {
 
     /// Like [#hexpire(Call)].
     void hpexpire(Call call) {
-        expireAt(call, false, true);
+        expireAt(call, ExpiryForm.PX);
     }
 
     final Command hexpireat = writes("hexpireat key unix-time-seconds:unix-time" + CONDITION + FIELDS, GROWS, FAST)
@@ -69,7 +69,7 @@ public final class HashExpiryCommands implements Family {
 
     /// Like [#hexpire(Call)].
     void hexpireat(Call call) {
-        expireAt(call, true, false);
+        expireAt(call, ExpiryForm.EXAT);
     }
 
     final Command hpexpireat = writes(
@@ -80,13 +80,13 @@ public final class HashExpiryCommands implements Family {
 
     /// Like [#hexpire(Call)].
     void hpexpireat(Call call) {
-        expireAt(call, false, false);
+        expireAt(call, ExpiryForm.PXAT);
     }
 
-    private static void expireAt(Call call, boolean seconds, boolean relative) {
+    private static void expireAt(Call call, ExpiryForm form) {
         var hash = call.hashes();
         hash.claim(call.at(1));
-        long at = time(call, call.longAt(2), seconds, relative);
+        long at = time(call, call.longAt(2), form);
         int fieldsIndex = afterConditions(call);
         int first = firstField(call, fieldsIndex, CommandException.NUMFIELDS_TO_EXPIRE_NOT_POSITIVE);
         reserveCopies(call, first, at);
@@ -323,20 +323,19 @@ public final class HashExpiryCommands implements Family {
 
     /// The time given by the current option (EX, PX, EXAT, PXAT) and the argument after it.
     static long readTime(Call call, Options options) {
-        boolean seconds = options.is("EX") || options.is("EXAT");
-        boolean relative = options.is("EX") || options.is("PX");
+        var form = ExpiryForm.of(options);
         if (!options.has(1)) {
             throw CommandException.MISSING_EXPIRE;
         }
-        return time(call, options.number(), seconds, relative);
+        return time(call, options.number(), form);
     }
 
     /// Milliseconds since 1970.
-    private static long time(Call call, long amount, boolean seconds, boolean relative) {
+    private static long time(Call call, long amount, ExpiryForm form) {
         if (amount < 0) {
             throw CommandException.NEGATIVE_EXPIRE;
         }
-        long at = ExpiryParser.absolute(call, amount, seconds, relative);
+        long at = ExpiryParser.toUnixMs(call, amount, form);
         if (at > Hashes.EXPIRY_MAX_MS && !call.mustRun()) {
             throw CommandException.invalidExpire(call.command().name);
         }

@@ -32,10 +32,10 @@ final class RandomCount {
     }
 
     /// Whether `count` different elements of a key should be drawn one by one, instead of iterating over `all` of them.
-    static boolean isFew(Call call, long count, int all) {
-        boolean isFew = count <= all / FEW_OF;
-        call.expect(isFew ? count * STEPS_TO_REPEAT : all);
-        return isFew;
+    static boolean shouldDrawOneByOne(Call call, long count, int all) {
+        boolean shouldDrawOneByOne = count <= all / FEW_OF;
+        call.expect(shouldDrawOneByOne ? count * STEPS_TO_REPEAT : all);
+        return shouldDrawOneByOne;
     }
 
     /// How many elements to return for a negative count, if the key is not empty.

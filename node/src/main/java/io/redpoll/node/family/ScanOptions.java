@@ -33,7 +33,7 @@ record ScanOptions(long cursor, @Nullable NamePattern pattern, int count) {
     }
 
     /// Reads only the options, from an index on. For a command whose cursor has another format.
-    static ScanOptions readBehindCursor(Call call, int index, Others others) {
+    static ScanOptions readAfterCursor(Call call, int index, Others others) {
         return read(call, 0, index, others);
     }
 

@@ -23,7 +23,7 @@ public final class SetAlgebraCommands implements Family {
     /// Receives the members of a result; returns false to stop.
     @FunctionalInterface
     private interface Members {
-        boolean show(Slice member);
+        boolean visit(Slice member);
     }
 
     @Override
@@ -191,7 +191,7 @@ public final class SetAlgebraCommands implements Family {
             for (int i = 0; i < keys && isShared; i++) {
                 isShared = i == smallest || sets.has(i, member);
             }
-            if (isShared && !result.show(member)) {
+            if (isShared && !result.visit(member)) {
                 return;
             }
         }
@@ -219,6 +219,6 @@ public final class SetAlgebraCommands implements Family {
     private static void subtract(Call call, int first, Members result) {
         var sets = sets(call, first, call.count() - first);
         call.expect((long) sets.size() * sets.count(0));
-        sets.subtract(call::expectBytes, result::show);
+        sets.subtract(call::expectBytes, result::visit);
     }
 }

@@ -323,7 +323,7 @@ public final class SetCommands implements Family {
     }
 
     private static void distinct(Call call, Sets set, long count) {
-        if (RandomCount.isFew(call, count, set.count())) {
+        if (RandomCount.shouldDrawOneByOne(call, count, set.count())) {
             int mark = call.reply().size();
             call.reply().array((int) count);
             try (var drawn = call.setBuilder().begin()) {

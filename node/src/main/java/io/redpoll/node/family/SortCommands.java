@@ -63,9 +63,9 @@ public final class SortCommands implements Family {
         int to;
 
         /// Whether the rows are returned in reverse order.
-        boolean isTurned;
+        boolean isReversed;
 
-        void cut(int rows) {
+        void clampLimit(int rows) {
             from = Math.clamp(offset, 0, rows);
             to = count < 0 ? rows : (int) Math.min(rows, from + Math.min(count, rows));
         }
@@ -211,20 +211,20 @@ public final class SortCommands implements Family {
         }
         // As in Redis, a set is sorted anyway if the result is stored or goes to a script: a set has no order to keep,
         // and such results must be the same on all nodes (sort.c).
-        boolean ordersAnew = wanted.keepsOrder()
+        boolean mustSort = wanted.keepsOrder()
                 && type == Type.SET
                 && (wanted.storeAt != null || call.session().isOfScript());
-        boolean keeps = wanted.keepsOrder() && !ordersAnew;
-        var rows = new SortRows(wanted.alpha || ordersAnew, wanted.descending, call.memory()::requireBuffer);
+        boolean keeps = wanted.keepsOrder() && !mustSort;
+        var rows = new SortRows(wanted.alpha || mustSort, wanted.descending, call.memory()::requireBuffer);
         boolean done = false;
         try {
             gather(call, key, wanted.gets.size(), rows);
             if (!keeps) {
-                give(call, rows, ordersAnew ? null : wanted.by, wanted.alpha || ordersAnew);
+                assignSortKeys(call, rows, mustSort ? null : wanted.by, wanted.alpha || mustSort);
                 rows.sort();
             }
-            wanted.isTurned = keeps && wanted.descending && type != Type.SET;
-            wanted.cut(rows.count());
+            wanted.isReversed = keeps && wanted.descending && type != Type.SET;
+            wanted.clampLimit(rows.count());
             done = true;
             return rows;
         } finally {
@@ -250,7 +250,7 @@ public final class SortCommands implements Family {
     }
 
     /// Sets the value by which each row is sorted.
-    private static void give(Call call, SortRows rows, @Nullable SortPattern by, boolean alpha) {
+    private static void assignSortKeys(Call call, SortRows rows, @Nullable SortPattern by, boolean alpha) {
         if (alpha && by == null) {
             return; // sorted by the elements themselves
         }
@@ -281,7 +281,7 @@ public final class SortCommands implements Family {
     /// Passes on the requested values, in order; null for a missing one.
     private static void forEach(Call call, SortOptions wanted, SortRows rows, Consumer<@Nullable Slice> to) {
         for (int i = wanted.from; i < wanted.to; i++) {
-            int index = wanted.isTurned ? rows.count() - 1 - i : i;
+            int index = wanted.isReversed ? rows.count() - 1 - i : i;
             if (wanted.gets.isEmpty()) {
                 to.accept(rows.element(index));
             }

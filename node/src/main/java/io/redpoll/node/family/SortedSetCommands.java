@@ -42,28 +42,28 @@ public final class SortedSetCommands implements Family {
     /// Replies with the number of new members; with CH, of members that are new or have another score. With INCR, the
     /// new score, or nil if a condition did not hold.
     void zadd(Call call) {
-        int ways = 0;
+        int flags = 0;
         int at = 2;
-        for (int way = wayAt(call, at); way != 0; way = wayAt(call, at)) {
-            ways |= way;
+        for (int flag = flagAt(call, at); flag != 0; flag = flagAt(call, at)) {
+            flags |= flag;
             at++;
         }
         int words = call.count() - at;
         if (words <= 0 || words % 2 != 0) {
             throw SYNTAX;
         }
-        check(ways, words);
-        if ((ways & INCR) != 0) {
-            increment(call, ways, Score.at(call, at), call.at(at + 1));
+        check(flags, words);
+        if ((flags & INCR) != 0) {
+            increment(call, flags, Score.at(call, at), call.at(at + 1));
             return;
         }
         for (int i = at; i < call.count(); i += 2) {
             Score.at(call, i);
         }
-        addAll(call, ways, at);
+        addAll(call, flags, at);
     }
 
-    private static int wayAt(Call call, int index) {
+    private static int flagAt(Call call, int index) {
         if (index >= call.count()) {
             return 0;
         }
@@ -82,19 +82,19 @@ public final class SortedSetCommands implements Family {
         return word.is("INCR") ? INCR : 0;
     }
 
-    private static void check(int ways, int words) {
-        if ((ways & NX) != 0 && (ways & XX) != 0) {
+    private static void check(int flags, int words) {
+        if ((flags & NX) != 0 && (flags & XX) != 0) {
             throw NX_AND_XX;
         }
-        if (Integer.bitCount(ways & (GT | LT | NX)) > 1) {
+        if (Integer.bitCount(flags & (GT | LT | NX)) > 1) {
             throw GT_LT_NX;
         }
-        if ((ways & INCR) != 0 && words > 2) {
+        if ((flags & INCR) != 0 && words > 2) {
             throw INCR_SINGLE_PAIR;
         }
     }
 
-    private static void addAll(Call call, int ways, int from) {
+    private static void addAll(Call call, int flags, int from) {
         var set = call.sortedSets();
         set.claim(call.at(1));
         int added = 0;
@@ -103,7 +103,7 @@ public final class SortedSetCommands implements Family {
             double score = Score.at(call, i);
             var member = call.at(i + 1);
             double before = set.score(member);
-            if (!allows(ways, before, score)) {
+            if (!allows(flags, before, score)) {
                 continue;
             }
             if (Double.isNaN(before)) {
@@ -115,18 +115,18 @@ public final class SortedSetCommands implements Family {
             }
         }
         set.changed(Event.ZADD);
-        call.reply().integer((ways & CH) != 0 ? added + updated : added);
+        call.reply().integer((flags & CH) != 0 ? added + updated : added);
     }
 
     /// Whether the conditions allow a change of a score. The old score is NaN if there is no such member.
-    private static boolean allows(int ways, double before, double after) {
+    private static boolean allows(int flags, double before, double after) {
         if (Double.isNaN(before)) {
-            return (ways & XX) == 0;
+            return (flags & XX) == 0;
         }
-        return (ways & NX) == 0 && !((ways & GT) != 0 && after <= before) && !((ways & LT) != 0 && after >= before);
+        return (flags & NX) == 0 && !((flags & GT) != 0 && after <= before) && !((flags & LT) != 0 && after >= before);
     }
 
-    private static void increment(Call call, int ways, double by, Slice member) {
+    private static void increment(Call call, int flags, double by, Slice member) {
         var set = call.sortedSets();
         set.claim(call.at(1));
         double before = set.score(member);
@@ -134,7 +134,7 @@ public final class SortedSetCommands implements Family {
         if (Double.isNaN(after)) {
             throw RESULT_NOT_A_NUMBER;
         }
-        if (!allows(ways, before, after)) {
+        if (!allows(flags, before, after)) {
             call.reply().nil();
             return;
         }

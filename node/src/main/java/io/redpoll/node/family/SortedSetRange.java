@@ -133,7 +133,7 @@ final class SortedSetRange {
     /// @param offset how many members to skip; a negative offset makes the range empty
     /// @param limit the maximum number of members; negative for all
     /// @param fromEnd whether the last member comes first
-    void cut(long offset, long limit, boolean fromEnd) {
+    void applyLimit(long offset, long limit, boolean fromEnd) {
         if (offset < 0 || offset >= count()) {
             to = from - 1;
             return;

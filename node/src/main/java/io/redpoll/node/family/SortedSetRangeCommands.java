@@ -88,7 +88,7 @@ public final class SortedSetRangeCommands implements Family {
             if (by == By.RANK && fromEnd) {
                 range.turn(set.count());
             } else if (isLimited) {
-                range.cut(offset, limit, fromEnd);
+                range.applyLimit(offset, limit, fromEnd);
             }
         }
     }

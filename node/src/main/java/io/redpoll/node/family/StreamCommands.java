@@ -87,14 +87,14 @@ public final class StreamCommands implements Family {
             throw CommandException.ELEMENTS_TOO_LARGE;
         }
         if (stream.exists()) {
-            options.expectCut(call);
+            options.expectTrim(call);
         } else {
             stream.create();
         }
         stream.append(id, call::at, idAt + 1, pairs);
-        long cut = options.isTrimmed() ? stream.trim(options.trim(stream.limits())) : 0;
+        long trimmedCount = options.isTrimmed() ? stream.trim(options.trim(stream.limits())) : 0;
         stream.changed(Event.XADD);
-        if (cut > 0) {
+        if (trimmedCount > 0) {
             stream.tell(Event.XTRIM);
         }
         if (isOpen || isSeqOpen || options.isApproximate() || options.hasProducer()) {
@@ -177,17 +177,17 @@ public final class StreamCommands implements Family {
         var options = StreamTrimOptions.read(call, false);
         var stream = call.streams();
         if (stream.claim(call.at(1))) {
-            options.expectCut(call);
+            options.expectTrim(call);
         }
-        long cut = stream.trim(options.trim(stream.limits()));
+        long trimmedCount = stream.trim(options.trim(stream.limits()));
         stream.changed(Event.XTRIM);
-        if (cut > 0 && options.isApproximate()) {
+        if (trimmedCount > 0 && options.isApproximate()) {
             var record = call.journalAs(2 + options.words());
             record.bulk(JournalKeywords.XTRIM);
             record.bulk(call.at(1));
             options.write(record, stream.content().length());
         }
-        call.reply().integer(cut);
+        call.reply().integer(trimmedCount);
     }
 
     final Command xlen = reads("xlen key", FAST)

@@ -297,9 +297,9 @@ public final class StreamPendingCommands implements Family {
             }
         }
 
-        private static long number(Slice text, String what) {
+        private static long number(Slice text, String description) {
             if (!text.isLong()) {
-                throw CommandException.invalidClaim(what, "XCLAIM");
+                throw CommandException.invalidClaim(description, "XCLAIM");
             }
             return text.toLong();
         }

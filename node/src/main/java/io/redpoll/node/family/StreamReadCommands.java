@@ -379,10 +379,10 @@ public final class StreamReadCommands implements Family {
         /// Replies with the key and the entries of a stream; returns false, without a reply, if there are none.
         boolean reply(Call call, int stream) {
             var key = call.at(firstKey + stream);
-            return isGroup ? replyToGroup(call, key, stream) : replyBehind(call, key, stream);
+            return isGroup ? replyToGroup(call, key, stream) : replyEntriesAfterId(call, key, stream);
         }
 
-        private boolean replyBehind(Call call, Slice key, int stream) {
+        private boolean replyEntriesAfterId(Call call, Slice key, int stream) {
             var from = after[stream];
             var streamAt = call.streams();
             if (from == null || from.equals(StreamId.MAX) || !streamAt.open(key)) {

@@ -23,7 +23,7 @@ final class StreamTrimOptions {
     private static final long LIMIT_UNBOUND = 10_000;
 
     private static final int ENTRIES_COUNTED = 1_000;
-    private static final int ENTRIES_CUT_IN_A_STEP = 10;
+    private static final int ENTRIES_TRIMMED_PER_STEP = 10;
 
     /// The cost of looking up one entry in the consumer groups, in the steps of `Call.expect`, besides one step
     /// for each group.
@@ -164,24 +164,26 @@ final class StreamTrimOptions {
 
     /// Reports the estimated work of trimming the opened stream. With MINID, the number of entries to remove is not
     /// known in advance, so it is estimated by scanning the first entries.
-    void expectCut(Call call) {
+    void expectTrim(Call call) {
         if (!isTrimmed) {
             return;
         }
         var stream = call.streams();
         long length = stream.content().length();
-        long cut = byId ? 0 : Math.max(0, length - maxLength);
+        long trimmedCount = byId ? 0 : Math.max(0, length - maxLength);
         if (byId && (length > ENTRIES_COUNTED || references != References.KEEP)) {
             var entries = stream.entries(StreamId.MIN, minId);
-            while (cut < ENTRIES_COUNTED && entries.next()) {
-                call.expect(++cut * stream.lookupSteps());
+            while (trimmedCount < ENTRIES_COUNTED && entries.next()) {
+                call.expect(++trimmedCount * stream.lookupSteps());
             }
-            cut = cut == ENTRIES_COUNTED ? length : cut;
+            trimmedCount = trimmedCount == ENTRIES_COUNTED ? length : trimmedCount;
         }
         switch (references) {
-            case KEEP -> call.expect(cut / ENTRIES_CUT_IN_A_STEP);
-            case DELETE -> expectLookups(call, cut);
-            case ACKNOWLEDGED -> expectLookups(call, byId ? cut : Long.signum(cut) * length); // it skips what must stay
+            case KEEP -> call.expect(trimmedCount / ENTRIES_TRIMMED_PER_STEP);
+            case DELETE -> expectLookups(call, trimmedCount);
+            case ACKNOWLEDGED ->
+                expectLookups(
+                        call, byId ? trimmedCount : Long.signum(trimmedCount) * length); // it skips what must stay
         }
     }
 
@@ -195,8 +197,8 @@ final class StreamTrimOptions {
     /// @param limits the settings from which the default LIMIT of an approximate trim is computed
     StreamTrim trim(EncodingConfig limits) {
         if (isApproximate && !isLimited) {
-            long usual = CHUNKS_MAX * limits.streamNodeEntriesMax();
-            limit = usual <= 0 ? LIMIT_UNBOUND : Math.min(usual, LIMIT_MAX);
+            long defaultLimit = CHUNKS_MAX * limits.streamNodeEntriesMax();
+            limit = defaultLimit <= 0 ? LIMIT_UNBOUND : Math.min(defaultLimit, LIMIT_MAX);
         }
         return new StreamTrim(byId, maxLength, minId, isApproximate, limit, references);
     }

@@ -147,7 +147,7 @@ public final class StringCommands implements Family {
 
     private static boolean compares(Call call, ValueCondition comparison, Slice given) {
         var value = call.strings().get(call.at(1));
-        return value == null ? comparison.holdsForNone() : comparison.holds(value, given);
+        return value == null ? comparison.holdsForMissingKey() : comparison.holds(value, given);
     }
 
     /// Sets the value and journals the result. If the expiry time has passed, the key is deleted.
@@ -207,7 +207,8 @@ public final class StringCommands implements Family {
 
     /// Replies with OK. Journalled as SET with PXAT.
     void setex(Call call) {
-        setUntil(call, call.at(1), call.at(3), ExpiryParser.positive(call, call.longAt(2), true, true));
+        long expiresAtMs = ExpiryParser.positiveToUnixMs(call, call.longAt(2), ExpiryForm.EX);
+        setUntil(call, call.at(1), call.at(3), expiresAtMs);
         call.reply().ok();
     }
 
@@ -219,7 +220,8 @@ public final class StringCommands implements Family {
 
     /// Replies with OK. Journalled as SET with PXAT.
     void psetex(Call call) {
-        setUntil(call, call.at(1), call.at(3), ExpiryParser.positive(call, call.longAt(2), false, true));
+        long expiresAtMs = ExpiryParser.positiveToUnixMs(call, call.longAt(2), ExpiryForm.PX);
+        setUntil(call, call.at(1), call.at(3), expiresAtMs);
         call.reply().ok();
     }
 

@@ -37,7 +37,7 @@ enum ValueCondition {
     }
 
     /// Whether the condition holds if the key does not exist.
-    boolean holdsForNone() {
+    boolean holdsForMissingKey() {
         return this == IFNE || this == IFDNE;
     }
 

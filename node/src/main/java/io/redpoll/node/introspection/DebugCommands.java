@@ -283,13 +283,13 @@ public final class DebugCommands implements Family {
 
     /// The reply of DEBUG OBJECT. As in Redis, an expired key is still described until it is removed from memory.
     private String describe(Call call, Slice key) {
-        return inspector.look(
+        return inspector.inspect(
                 call.session().db(), key, Access.BEFORE_ALL, access -> DebugObject.describe(access, key, call.nowMs()));
     }
 
     private void requireEncoding(Call call, Slice key, List<String> encodings, String otherwise) {
         moveToWorker(call);
-        var encoding = inspector.look(
+        var encoding = inspector.inspect(
                 call.session().db(),
                 key,
                 call.nowMs(),

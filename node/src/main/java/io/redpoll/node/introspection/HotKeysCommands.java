@@ -70,7 +70,7 @@ public final class HotKeysCommands implements Family {
     void hotkeysStart(Call call) {
         var wanted = wanted(call);
         var before = search.get();
-        if (goesOn(before) || !search.compareAndSet(before, new HotKeys(wanted, clock.nowMs()))) {
+        if (isRunning(before) || !search.compareAndSet(before, new HotKeys(wanted, clock.nowMs()))) {
             throw CommandException.error("hotkey tracking session already in progress");
         }
         if (before != null) {
@@ -79,8 +79,8 @@ public final class HotKeysCommands implements Family {
         call.reply().ok();
     }
 
-    private static boolean goesOn(@Nullable HotKeys search) {
-        return search != null && search.goesOn(System.nanoTime());
+    private static boolean isRunning(@Nullable HotKeys search) {
+        return search != null && search.isRunning(System.nanoTime());
     }
 
     private Search wanted(Call call) {
@@ -183,7 +183,7 @@ public final class HotKeysCommands implements Family {
     /// Replies with OK, or nil if no search is running.
     void hotkeysStop(Call call) {
         var last = search.get();
-        if (last == null || !goesOn(last)) {
+        if (last == null || !isRunning(last)) {
             call.reply().nil();
             return;
         }
@@ -200,7 +200,7 @@ public final class HotKeysCommands implements Family {
     /// Replies with OK; with an error if the search is still running.
     void hotkeysReset(Call call) {
         var last = search.get();
-        if (goesOn(last)) {
+        if (isRunning(last)) {
             throw CommandException.error("hotkey tracking session in progress, stop tracking first");
         }
         if (last != null && search.compareAndSet(last, null)) {

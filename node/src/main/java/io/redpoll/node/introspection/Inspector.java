@@ -18,12 +18,12 @@ final class Inspector {
     }
 
     /// Calls a function with the key's slot locked. The key need not exist.
-    synchronized <T> T look(int database, Slice key, long nowMs, Function<Access, T> question) {
+    synchronized <T> T inspect(int database, Slice key, long nowMs, Function<Access, T> function) {
         var access = reader();
         keyspace.locks().lock(key.slot());
         try {
             access.begin(database, nowMs);
-            return question.apply(access);
+            return function.apply(access);
         } finally {
             keyspace.locks().unlock(key.slot());
         }
@@ -32,7 +32,7 @@ final class Inspector {
     /// The digest of a key's value, even if the key has expired. If there is no key, the digest of an empty
     /// input.
     String digestOf(int database, Slice key) {
-        return look(database, key, Access.BEFORE_ALL, access -> {
+        return inspect(database, key, Access.BEFORE_ALL, access -> {
             var digest = new Digest.OfValue();
             access.keys().show(key, digest);
             return digest.toString();

@@ -108,7 +108,7 @@ public final class HotKeys {
     /// Whether the search is running. Ends it if its duration has elapsed.
     ///
     /// @param nowNs the value of `System.nanoTime()`
-    public boolean goesOn(long nowNs) {
+    public boolean isRunning(long nowNs) {
         if (!isOver && search.seconds() > 0 && nowNs - startedNs >= TimeUnit.SECONDS.toNanos(search.seconds())) {
             end(startedNs + TimeUnit.SECONDS.toNanos(search.seconds()));
         }
@@ -172,12 +172,12 @@ public final class HotKeys {
 
     /// The results so far.
     public synchronized Found found() {
-        boolean over = !goesOn(System.nanoTime());
+        boolean hasEnded = !isRunning(System.nanoTime());
         var after = processorAfter == null ? processorTime() : processorAfter;
-        long tookNs = (over ? endedNs : System.nanoTime()) - startedNs;
+        long tookNs = (hasEnded ? endedNs : System.nanoTime()) - startedNs;
         return new Found(
                 search,
-                over,
+                hasEnded,
                 startedMs,
                 TimeUnit.NANOSECONDS.toMillis(tookNs),
                 ofAll,

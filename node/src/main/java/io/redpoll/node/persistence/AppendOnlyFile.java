@@ -54,7 +54,8 @@ public final class AppendOnlyFile implements AutoCloseable {
         this.config = config;
     }
 
-    /// Applies changed settings. While the node is loading, the changes take effect only after loading has finished.
+    /// Applies changed settings. While the node is loading, the changes take effect only after loading has
+    /// finished.
     ///
     /// If `appendonly` is switched on, new files are created, which are valid after their first rewrite. If it is
     /// switched off, the files stay as they are.
@@ -65,23 +66,23 @@ public final class AppendOnlyFile implements AutoCloseable {
         if (!isLoaded) {
             return;
         }
-        var writing = writer;
+        var currentWriter = writer;
         transitory &= !next.appendOnly(); // a rewrite in progress then creates the permanent file
         try {
-            if (writing != null && !next.appendOnly() && !transitory) {
+            if (currentWriter != null && !next.appendOnly() && !transitory) {
                 writer = null;
-                switchOff(writing);
+                switchOff(currentWriter);
                 LOG.log(
                         Level.WARNING,
                         "The append-only file is no longer updated. A restart with appendonly yes would load it as it is"
                                 + " now: change the configuration file, too");
-            } else if (writing != null) {
-                writing.configure(next);
+            } else if (currentWriter != null) {
+                currentWriter.configure(next);
                 if (isMoved) {
                     LOG.log(
                             Level.WARNING,
                             "The append-only file stays in {0}. To move it to the new dir, switch appendonly off and on",
-                            writing.config().path());
+                            currentWriter.config().path());
                 }
             } else if (next.appendOnly()) {
                 writer = AofWriter.startEmpty(journal, next, disk, clock, this::stopWriting);
@@ -100,9 +101,9 @@ public final class AppendOnlyFile implements AutoCloseable {
         }
     }
 
-    /// Returns the writer of the append-only file, for a rewrite. If `appendonly` is off, this method starts a writer,
-    /// and [#endTransitory()] stops it. The files then contain the data of that moment, for a later start with
-    /// `appendonly`.
+    /// Returns the writer of the append-only file, for a rewrite. If `appendonly` is off, this method starts a
+    /// writer, and [#endTransitory()] stops it. The files then contain the data of that moment, for a later start
+    /// with `appendonly`.
     ///
     /// @param objections called under the lock; returns why the files must not be replaced, or null
     /// @throws IOException if there is an objection
@@ -111,37 +112,37 @@ public final class AppendOnlyFile implements AutoCloseable {
         if (objection != null) {
             throw new IOException(objection);
         }
-        var writing = writer;
-        if (writing == null) {
-            writing = AofWriter.startEmpty(journal, config, disk, clock, this::stopWriting);
+        var currentWriter = writer;
+        if (currentWriter == null) {
+            currentWriter = AofWriter.startEmpty(journal, config, disk, clock, this::stopWriting);
             transitory = true;
-            writer = writing;
+            writer = currentWriter;
         }
-        return writing;
+        return currentWriter;
     }
 
     /// Stops the thread of [#writerForRewrite(Supplier)], unless `appendonly` was switched on meanwhile.
     synchronized void endTransitory() throws IOException {
-        var writing = writer;
-        if (transitory && writing != null) {
+        var currentWriter = writer;
+        if (transitory && currentWriter != null) {
             transitory = false;
             writer = null;
-            switchOff(writing);
+            switchOff(currentWriter);
         }
     }
 
-    private void switchOff(AofWriter writing) throws IOException {
-        writing.switchOff();
-        new OutdatedMark(writing.config(), disk).setOrWarn(shardId.get());
+    private void switchOff(AofWriter currentWriter) throws IOException {
+        currentWriter.switchOff();
+        new OutdatedMark(currentWriter.config(), disk).setOrWarn(shardId.get());
     }
 
     @FunctionalInterface
     interface Reloading {
         /// Replaces the data, if that is possible.
         ///
-        /// @param writing null if `appendonly` is off
+        /// @param currentWriter null if `appendonly` is off
         /// @return whether the data was reloaded
-        boolean run(@Nullable AofWriter writing) throws IOException;
+        boolean run(@Nullable AofWriter currentWriter) throws IOException;
     }
 
     /// Runs a reload. Settings that change meanwhile take effect afterwards, because they can replace the writer.
@@ -188,8 +189,8 @@ public final class AppendOnlyFile implements AutoCloseable {
 
     /// The settings of the present append-only file, which does not move if `dir` changes.
     JournalConfig fileConfig() {
-        var writing = writer;
-        return writing == null ? config : writing.config();
+        var currentWriter = writer;
+        return currentWriter == null ? config : currentWriter.config();
     }
 
     /// The thread that writes the file; null if `appendonly` is off and no rewrite is in progress.
@@ -209,16 +210,16 @@ public final class AppendOnlyFile implements AutoCloseable {
 
     /// Whether a restart would load the present data from the append-only file; true if `appendonly` is off.
     boolean isFileComplete() {
-        var writing = writer;
-        return writing == null || transitory || writing.isComplete();
+        var currentWriter = writer;
+        return currentWriter == null || transitory || currentWriter.isComplete();
     }
 
     /// Writes what was appended, and calls fsync.
     @Override
     public void close() throws IOException {
-        var writing = writer;
-        if (writing != null) {
-            writing.close();
+        var currentWriter = writer;
+        if (currentWriter != null) {
+            currentWriter.close();
         }
     }
 }

@@ -33,7 +33,7 @@ import java.util.logging.Logger;
 public final class DataLoader {
     private static final Logger LOG = Logger.getLogger(DataLoader.class.getName());
 
-    private final Supplier<SnapshotConfig> snapshots;
+    private final Supplier<SnapshotConfig> snapshotConfig;
     private final Disk disk;
     private final ServingState state;
     private final Clock clock;
@@ -49,7 +49,7 @@ public final class DataLoader {
     private volatile LoadProgress progress = LoadProgress.none();
 
     DataLoader(
-            Supplier<SnapshotConfig> snapshots,
+            Supplier<SnapshotConfig> snapshotConfig,
             Disk disk,
             ServingState state,
             Clock clock,
@@ -58,7 +58,7 @@ public final class DataLoader {
             AppendOnlyFile file,
             RdbPositions positions,
             MissingWrites missing) {
-        this.snapshots = snapshots;
+        this.snapshotConfig = snapshotConfig;
         this.disk = disk;
         this.state = state;
         this.clock = clock;
@@ -101,7 +101,7 @@ public final class DataLoader {
         long nowMs = clock.nowMs();
         var reached = new LoadProgress(nowMs, size);
         progress = reached;
-        boolean checksums = snapshots.get().checksums();
+        boolean checksums = snapshotConfig.get().checksums();
         return new RdbLoad(path, address, size, into, nowMs, dropsExpired, checksums, reached);
     }
 
@@ -116,10 +116,10 @@ public final class DataLoader {
     /// Loads an RDB file from another server into a keyspace that is not in use yet. Expired keys are loaded, too,
     /// because that server decides when they are deleted.
     ///
-    /// @param givenUp checked from time to time; if true, the load fails
+    /// @param isCancelled checked from time to time; if true, the load fails
     /// @param streamDatabase gets the [database of the next command][RdbLoad#streamDatabase()]
     /// @return the source texts of the libraries of functions in the file
-    public List<byte[]> loadReceived(Path path, Keyspace into, BooleanSupplier givenUp, IntConsumer streamDatabase)
+    public List<byte[]> loadReceived(Path path, Keyspace into, BooleanSupplier isCancelled, IntConsumer streamDatabase)
             throws IOException {
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(path, arena);
@@ -127,7 +127,7 @@ public final class DataLoader {
                 throw new IOException("the received data is not an RDB file");
             }
             var load = newLoad(path, mapped.address(), mapped.byteSize(), into, false);
-            load.endIf(givenUp);
+            load.endIf(isCancelled);
             var received = new ReceivedLibraries();
             run(load, received::add);
             streamDatabase.accept(load.streamDatabase());
@@ -135,7 +135,7 @@ public final class DataLoader {
         }
     }
 
-    /// Replays the append-only file while no client uses memory.
+    /// Replays the append-only file, at the start or while all slots are locked.
     AofLoadResult loadAppendOnlyFile(Keyspace into, Replay.Compaction compaction) throws IOException {
         return into.loadLimit().run(() -> replay(into, compaction));
     }

@@ -20,7 +20,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// Replaces the data of a running node: for a rollback, for DEBUG LOADAOF, or to make room for a master's snapshot.
+/// Replaces the data of a running node: for a rollback, for DEBUG LOADAOF, or to make room for a master's
+/// snapshot.
 ///
 /// Methods that change something are called by one thread at a time.
 public final class DataReloader {
@@ -73,15 +74,15 @@ public final class DataReloader {
     ///     replay. Only a full resynchronization helps then
     /// @throws IllegalStateException if the file could not be replayed, so that the data is lost
     public boolean rollBackTo(long offset) throws IOException {
-        return file.withSettingsDeferred(
-                writing -> writing != null && writing.isComplete() && rollBackTo(offset, writing));
+        return file.withSettingsDeferred(currentWriter ->
+                currentWriter != null && currentWriter.isComplete() && rollBackTo(offset, currentWriter));
     }
 
-    private boolean rollBackTo(long offset, AofWriter writing) throws IOException {
-        requireRoom(writing);
+    private boolean rollBackTo(long offset, AofWriter currentWriter) throws IOException {
+        requireRoom(currentWriter);
         long lost = journal.end() - offset;
         boolean lackedFunctions = libraries.lacksFunctions();
-        writing.close();
+        currentWriter.close();
         @Nullable Path saved;
         try {
             saved = new AofRollback(file.fileConfig(), disk).cut(offset);
@@ -143,7 +144,8 @@ public final class DataReloader {
         file.continueWriting(file.fileConfig(), loaded);
     }
 
-    /// Replaces the data by that of the append-only file. All slots must be locked, and no rewrite may be in progress.
+    /// Replaces the data by that of the append-only file. All slots must be locked, and no rewrite may be in
+    /// progress.
     ///
     /// A failure stops the process. So this method does nothing on a replica or under a memory limit. The replay
     /// could then need memory that clients hold, or that only the defragmenter can free.
@@ -153,19 +155,19 @@ public final class DataReloader {
         if (MemoryCeiling.LIMIT_BYTES > 0 || state.is(ServingState.REPLICA)) {
             return false;
         }
-        return file.withSettingsDeferred(writing -> {
-            if (writing == null || !writing.isComplete()) {
+        return file.withSettingsDeferred(currentWriter -> {
+            if (currentWriter == null || !currentWriter.isComplete()) {
                 return false;
             }
-            reloadLocked(writing);
+            reloadLocked(currentWriter);
             return true;
         });
     }
 
-    private void reloadLocked(AofWriter writing) throws IOException {
-        requireRoom(writing);
+    private void reloadLocked(AofWriter currentWriter) throws IOException {
+        requireRoom(currentWriter);
         stopIfItFails(() -> {
-            writing.close();
+            currentWriter.close();
             if (!hasRoomForReplay()) {
                 keyspace.deleteAllLocked();
             }
@@ -202,20 +204,23 @@ public final class DataReloader {
     /// Loads the append-only file again, after the data was deleted for an invalid snapshot.
     /// Without such a file, the node stays empty, as in Redis, and [lacks writes][MissingWrites].
     public void restoreDeletedData() throws IOException {
-        file.withSettingsDeferred(writing -> {
-            if (writing == null || file.isTransitory() || !writing.isComplete() || !hasRoomToClose(writing)) {
+        file.withSettingsDeferred(currentWriter -> {
+            if (currentWriter == null
+                    || file.isTransitory()
+                    || !currentWriter.isComplete()
+                    || !hasRoomToClose(currentWriter)) {
                 missing.dataDeleted();
                 return false;
             }
-            writing.close();
+            currentWriter.close();
             reload();
             return true;
         });
     }
 
-    /// Runs a step that loads data or resumes writing the append-only file, and stops the process if the step fails.
-    /// After such a failure, the data would be only on disk, or the file would no longer be written. Redis does the
-    /// same.
+    /// Runs a step that loads data or resumes writing the append-only file, and stops the process if the step
+    /// fails. After such a failure, the data would be only on disk, or the file would no longer be written. Redis
+    /// does the same.
     private void stopIfItFails(Loading loading) throws IOException {
         try {
             loading.run();
@@ -228,14 +233,14 @@ public final class DataReloader {
     }
 
     /// Called before the writer is closed and started again: on a full disk, either step may stop the process.
-    private void requireRoom(AofWriter writing) throws IOException {
-        if (!hasRoomToClose(writing)) {
+    private void requireRoom(AofWriter currentWriter) throws IOException {
+        if (!hasRoomToClose(currentWriter)) {
             throw new IOException("No space left on device");
         }
     }
 
-    private boolean hasRoomToClose(AofWriter writing) {
-        return writing.awaitWritten() && !state.is(ServingState.DISK_FULL);
+    private boolean hasRoomToClose(AofWriter currentWriter) {
+        return currentWriter.awaitWritten() && !state.is(ServingState.DISK_FULL);
     }
 
     /// Whether the append-only file can be replayed beside the current data. Its history may have been much larger
@@ -244,7 +249,8 @@ public final class DataReloader {
         return MemoryCeiling.LIMIT_BYTES == 0 && hasRoomFor(keyspace.usedMemory());
     }
 
-    /// Whether this much new data can be loaded beside the current data, within `maxmemory` and the memory ceiling.
+    /// Whether this much new data can be loaded beside the current data, within `maxmemory` and the memory
+    /// ceiling.
     public boolean hasRoomFor(long bytes) {
         var ceiling = MemoryCeiling.PROCESS;
         long bufferBytes = ceiling.bytes() / 16;

@@ -60,19 +60,19 @@ public final class DumpCommands implements Family {
     void dump(Call call) {
         var key = call.at(1);
         try (var writer = new RdbWriter().writes(version.get(), call.clockMs());
-                var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
-            writer.checkGrowth(bytes -> reserve(room, bytes));
-            dump(call, key, writer, room);
+                var reservation = new MemoryReservation(MemoryCeiling.PROCESS)) {
+            writer.checkGrowth(bytes -> reserve(reservation, bytes));
+            dump(call, key, writer, reservation);
         }
     }
 
-    private static void reserve(MemoryReservation room, long bytes) {
-        if (!room.tryRenew(bytes)) {
+    private static void reserve(MemoryReservation reservation, long bytes) {
+        if (!reservation.tryRenew(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
     }
 
-    private static void dump(Call call, Slice key, RdbWriter writer, MemoryReservation room) {
+    private static void dump(Call call, Slice key, RdbWriter writer, MemoryReservation reservation) {
         int version = writer.version().number();
         if (call.keys().type(key) == Type.STRING) {
             var value = call.strings().get(key);
@@ -92,7 +92,7 @@ public final class DumpCommands implements Family {
             call.expectValue(key, BYTES_RESTORED_IN_A_STEP);
             if (elements.type() == Type.LIST) {
                 // Its chunks are written as they are. So a list that is too large need not fill the memory first.
-                reserve(room, call.keys().bytes(key, Long.MAX_VALUE));
+                reserve(reservation, call.keys().bytes(key, Long.MAX_VALUE));
             }
             if (elements.isTimed()) {
                 version = versionWithTimes(writer.version());
@@ -101,7 +101,7 @@ public final class DumpCommands implements Family {
         }
         writer.littleEndian(version, 2);
         writer.littleEndian(writer.checksum(), CHECKSUM_BYTES);
-        reserve(room, writer.size());
+        reserve(reservation, writer.size());
         call.reply().bulk(writer.address(), writer.size());
     }
 
@@ -180,11 +180,11 @@ public final class DumpCommands implements Family {
             throw CommandException.BAD_PAYLOAD_CHECKSUM;
         }
         int version = Memory.getShort(payload.address() + content) & 0xffff;
-        int summed = payload.length() - CHECKSUM_BYTES;
-        long checksum = Memory.getLong(payload.address() + summed);
+        int checksummedBytes = payload.length() - CHECKSUM_BYTES;
+        long checksum = Memory.getLong(payload.address() + checksummedBytes);
         // As in Redis: a checksum of 0 means that there is none (cluster.c, verifyDumpPayload).
-        boolean isWhole = checksum == 0 || checksum == Crc64.of(0, payload.address(), summed);
-        if (version > RdbType.VERSION_READ_MAX || !isWhole) {
+        boolean isChecksumValid = checksum == 0 || checksum == Crc64.of(0, payload.address(), checksummedBytes);
+        if (version > RdbType.VERSION_READ_MAX || !isChecksumValid) {
             throw CommandException.BAD_PAYLOAD_CHECKSUM;
         }
         return content;

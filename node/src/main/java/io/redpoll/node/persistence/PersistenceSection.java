@@ -44,7 +44,7 @@ public final class PersistenceSection implements InfoSection {
         to.line("current_fork_perc", 0, 2);
         var saved = saver.progress();
         to.line("current_save_keys_processed", saved.keys());
-        to.line("current_save_keys_total", saved.keysInAll());
+        to.line("current_save_keys_total", saved.totalKeys());
         to.line("rdb_changes_since_last_save", saver.changes());
         to.line("rdb_bgsave_in_progress", saver.isRunning());
         to.line("rdb_last_save_time", saver.lastSavedMs() / 1000);

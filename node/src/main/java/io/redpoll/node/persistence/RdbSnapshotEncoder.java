@@ -43,8 +43,8 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
     private final Keyspace keyspace;
     private final RdbVersion version;
-    private final boolean tellsIdleTime;
-    private final boolean tellsFrequency;
+    private final boolean savesIdleTime;
+    private final boolean savesFrequency;
     private final long[] keys;
     private final long[] volatileKeys;
     private final AtomicIntegerArray begun;
@@ -79,8 +79,8 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
                 purpose -> new Part(new PieceQueue(directory, purpose, ceiling), splitBytes), Part::size);
         this.version = version;
         this.keyspace = keyspace;
-        this.tellsFrequency = policy.countsUses();
-        this.tellsIdleTime = policy.ordersByUse();
+        this.savesFrequency = policy.countsUses();
+        this.savesIdleTime = policy.ordersByUse();
         this.keys = new long[keyspace.databases()];
         this.volatileKeys = new long[keyspace.databases()];
         this.begun = new AtomicIntegerArray(keyspace.databases());
@@ -147,10 +147,10 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
                 writer.byteOf(RdbOpcode.EXPIRES_MS);
                 writer.littleEndian(expiresAtMs, 8);
             }
-            if (tellsIdleTime) {
+            if (savesIdleTime) {
                 writer.byteOf(RdbOpcode.IDLE);
                 writer.length(keyspace.idleSeconds(mark));
-            } else if (tellsFrequency) {
+            } else if (savesFrequency) {
                 writer.byteOf(RdbOpcode.FREQUENCY);
                 writer.byteOf(keyspace.frequency(mark));
             }
@@ -300,7 +300,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     }
 
     /// Number of keys in the whole snapshot.
-    long recordsInAll() {
+    long totalRecords() {
         return Arrays.stream(keys).sum();
     }
 

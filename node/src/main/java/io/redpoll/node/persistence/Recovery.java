@@ -25,8 +25,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// Loads the data at the start, from the append-only file or else from the RDB file, and knows the journal position of
-/// that data. It also creates the [AppendOnlyFile], the [DataLoader] and the [DataReloader].
+/// Loads the data at the start, from the append-only file or else from the RDB file, and knows the journal
+/// position of that data. It also creates the [AppendOnlyFile], the [DataLoader] and the [DataReloader].
 ///
 /// Methods that change something are called by one thread at a time: first by the thread that starts the node, then by
 /// the one that changes its role.
@@ -34,7 +34,7 @@ public final class Recovery implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Recovery.class.getName());
 
     private final Supplier<String> shardId;
-    private final Supplier<SnapshotConfig> snapshots;
+    private final Supplier<SnapshotConfig> snapshotConfig;
     private final Disk disk;
     private final ServingState state;
     private final Keyspace keyspace;
@@ -57,7 +57,7 @@ public final class Recovery implements AutoCloseable {
     public Recovery(
             Supplier<String> shardId,
             JournalConfig config,
-            Supplier<SnapshotConfig> snapshots,
+            Supplier<SnapshotConfig> snapshotConfig,
             Disk disk,
             ServingState state,
             Keyspace keyspace,
@@ -68,7 +68,7 @@ public final class Recovery implements AutoCloseable {
             Supplier<Keyspace> keyspaces,
             Consumer<IOException> fatal) {
         this.shardId = shardId;
-        this.snapshots = snapshots;
+        this.snapshotConfig = snapshotConfig;
         this.disk = disk;
         this.state = state;
         this.keyspace = keyspace;
@@ -77,7 +77,7 @@ public final class Recovery implements AutoCloseable {
         this.keyspaces = keyspaces;
         positions = new RdbPositions(journal, () -> state.slots().self() + "/" + shardId.get());
         file = new AppendOnlyFile(config, shardId, disk, journal, clock, fatal);
-        loader = new DataLoader(snapshots, disk, state, clock, appliers, libraries, file, positions, missing);
+        loader = new DataLoader(snapshotConfig, disk, state, clock, appliers, libraries, file, positions, missing);
         reloader = new DataReloader(disk, state, keyspace, journal, libraries, file, loader, missing, keyspaces, fatal);
     }
 
@@ -97,7 +97,7 @@ public final class Recovery implements AutoCloseable {
 
     private @Nullable AofLoadResult loadAtStart(Replay.Compaction compaction) throws IOException {
         TemporaryFile.deleteAbandoned(disk, file.config().directory());
-        var snapshot = snapshots.get();
+        var snapshot = snapshotConfig.get();
         if (!file.config().appendOnly()) {
             new OutdatedMark(file.config(), disk).setOrWarn(shardId.get());
             if (disk.exists(snapshot.path())) {

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 /// Every slot is locked from the first byte written to the last key loaded, so no client is served meanwhile. The
 /// caller must not hold a lock.
 public final class Reload {
-    private static final long TURN_MS_MAX = 60_000;
+    private static final long PERMIT_WAIT_MS_MAX = 60_000;
     private static final int PIECE_BYTES = 1 << 20;
 
     private final ServingState state;
@@ -29,7 +29,7 @@ public final class Reload {
     private final Appliers appliers;
     private final Recovery recovery;
     private final Rewriter rewriter;
-    private final SnapshotStarter cuts;
+    private final SnapshotStarter snapshots;
     private final Supplier<Path> directory;
 
     /// @param directory the directory for the temporary file
@@ -39,54 +39,54 @@ public final class Reload {
             Appliers appliers,
             Recovery recovery,
             Rewriter rewriter,
-            SnapshotStarter cuts,
+            SnapshotStarter snapshots,
             Supplier<Path> directory) {
         this.state = state;
         this.keyspace = keyspace;
         this.appliers = appliers;
         this.recovery = recovery;
         this.rewriter = rewriter;
-        this.cuts = cuts;
+        this.snapshots = snapshots;
         this.directory = directory;
     }
 
     /// Reloads the data from a temporary file. The old data stays until the copy is complete, so a failure changes
     /// nothing.
     public void throughFile() throws IOException {
-        alone(this::reloadThroughFile);
+        runExclusively(this::reloadThroughFile);
     }
 
     /// Reloads the data from the append-only file; if [that is not possible][DataReloader#reloadLocked()],
     /// from a temporary one.
     public void throughAppendOnlyFile() throws IOException {
-        alone(() -> {
+        runExclusively(() -> {
             if (!recovery.reloader().reloadLocked()) {
                 reloadThroughFile();
             }
         });
     }
 
-    private void alone(SnapshotStarter.Work<IOException> work) throws IOException {
+    private void runExclusively(SnapshotStarter.Work<IOException> work) throws IOException {
         if (state.is(ServingState.LOADING)) {
             throw new IOException("the data is still being loaded");
         }
         rewriter.cancel();
         try {
-            if (!cuts.awaitTurn(TURN_MS_MAX)) {
+            if (!snapshots.tryAcquire(PERMIT_WAIT_MS_MAX)) {
                 throw new IOException("another snapshot is being made");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException(e);
         }
-        cuts.beginApplying();
+        snapshots.beginApplying();
         keyspace.locks().lockAll();
         try {
-            cuts.exclusively(work); // a promotion appends to the journal without any slot lock
+            snapshots.exclusively(work); // a promotion appends to the journal without any slot lock
         } finally {
             keyspace.locks().unlockAll();
-            cuts.endApplying();
-            cuts.endTurn();
+            snapshots.endApplying();
+            snapshots.release();
         }
     }
 

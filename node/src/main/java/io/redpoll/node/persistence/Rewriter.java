@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// Safe for any thread.
 public final class Rewriter implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Rewriter.class.getName());
-    private static final long TURN_MS_MAX = TimeUnit.HOURS.toMillis(1);
+    private static final long PERMIT_WAIT_MS_MAX = TimeUnit.HOURS.toMillis(1);
 
     // After this many failures in a row, retries are delayed. Each attempt creates another incremental file, so many
     // failed attempts would fill the disk. Redis does the same (aof.c, aofRewriteLimited).
@@ -42,12 +42,12 @@ public final class Rewriter implements AutoCloseable {
     /// So many rewrites in a row may fail or be cancelled before [#mustPause()].
     private static final int UNFINISHED_MAX = 100;
 
-    private final Supplier<SnapshotConfig> snapshots;
+    private final Supplier<SnapshotConfig> snapshotConfig;
     private final Supplier<EvictionPolicy> policy;
     private final String redisVersion;
     private final Recovery recovery;
     private final Keyspace keyspace;
-    private final SnapshotStarter cuts;
+    private final SnapshotStarter snapshots;
     private final Clock clock;
     private final MonotonicClock time;
     private final ExecutorService background = Executors.newThreadPerTaskExecutor(
@@ -64,7 +64,7 @@ public final class Rewriter implements AutoCloseable {
 
     private volatile boolean cancelled;
     private volatile boolean isClosed;
-    private volatile @Nullable Snapshot snapshot;
+    private volatile @Nullable Snapshot currentSnapshot;
     private volatile boolean lastFailed;
 
     /// The writer at the last call of [#requestIfDue()].
@@ -84,20 +84,20 @@ public final class Rewriter implements AutoCloseable {
 
     /// @param redisVersion the server version that is written into files
     public Rewriter(
-            Supplier<SnapshotConfig> snapshots,
+            Supplier<SnapshotConfig> snapshotConfig,
             Supplier<EvictionPolicy> policy,
             String redisVersion,
             Recovery recovery,
             Keyspace keyspace,
-            SnapshotStarter cuts,
+            SnapshotStarter snapshots,
             Clock clock,
             MonotonicClock time) {
-        this.snapshots = snapshots;
+        this.snapshotConfig = snapshotConfig;
         this.policy = policy;
         this.redisVersion = redisVersion;
         this.recovery = recovery;
         this.keyspace = keyspace;
-        this.cuts = cuts;
+        this.snapshots = snapshots;
         this.clock = clock;
         this.time = time;
         this.lastEndedMs = clock.nowMs();
@@ -116,7 +116,7 @@ public final class Rewriter implements AutoCloseable {
             checkedWriter = new WeakReference<>(writer);
             failures.set(0);
         }
-        if (isHeldBack() || mustPause()) {
+        if (isBackingOff() || mustPause()) {
             return;
         }
         // A refused attempt would count as a failure, and so delay the first one that can succeed.
@@ -129,19 +129,19 @@ public final class Rewriter implements AutoCloseable {
         }
     }
 
-    private boolean isHeldBack() {
-        int further = failures.get() - FAILURES_MAX;
-        return further >= 0
-                && time.nowNs() - lastFailedNs < Math.min(DELAY_NS_MAX, DELAY_NS << Math.min(further, Byte.SIZE));
+    private boolean isBackingOff() {
+        int extraFailures = failures.get() - FAILURES_MAX;
+        return extraFailures >= 0
+                && time.nowNs() - lastFailedNs < Math.min(DELAY_NS_MAX, DELAY_NS << Math.min(extraFailures, Byte.SIZE));
     }
 
     /// Whether no rewrite should begin now, not even for BGREWRITEAOF. Each unfinished one leaves a file, so a long
     /// series of them would use up the disk's inodes. The pause grows by a second with each of them.
     public boolean mustPause() {
         var writer = recovery.file().writer();
-        int leftFiles = writer == null ? 0 : writer.incrementCount() - 1; // also those from before a restart
-        int further = Math.max(unfinished.get(), leftFiles) - UNFINISHED_MAX;
-        return further > 0 && time.nowNs() - beganNs < TimeUnit.SECONDS.toNanos(further);
+        int leftoverFiles = writer == null ? 0 : writer.incrementCount() - 1; // also those from before a restart
+        int extraFailures = Math.max(unfinished.get(), leftoverFiles) - UNFINISHED_MAX;
+        return extraFailures > 0 && time.nowNs() - beganNs < TimeUnit.SECONDS.toNanos(extraFailures);
     }
 
     /// Begins a rewrite.
@@ -172,7 +172,7 @@ public final class Rewriter implements AutoCloseable {
 
     private void rewrite() {
         try {
-            if (!cuts.awaitTurn(TURN_MS_MAX)) {
+            if (!snapshots.tryAcquire(PERMIT_WAIT_MS_MAX)) {
                 requested = false;
                 return;
             }
@@ -184,25 +184,25 @@ public final class Rewriter implements AutoCloseable {
         complete(() -> {
             var writer = recovery.writerForRewrite();
             var begun = new Rewrite[1];
-            boolean asRdb = snapshots.get().beginsAppendOnlyFile();
+            boolean asRdb = snapshotConfig.get().beginsAppendOnlyFile();
             var content = asRdb ? newRdb() : recovery.newRespEncoder();
-            var cut = cuts.cut(content, () -> {
+            var snapshot = snapshots.begin(content, () -> {
                 begun[0] = writer.begin(asRdb);
                 begin(content, begun[0]);
             });
-            finish(begun[0], content, cut);
+            finish(begun[0], content, snapshot);
         });
     }
 
     /// Completes a rewrite that began when a full resynchronization replaced the data. Call this method after
-    /// [SnapshotStarter#awaitTurn(long)], before anything else is applied. It calls [SnapshotStarter#endTurn()]
+    /// [SnapshotStarter#tryAcquire(long)], before anything else is applied. It calls [SnapshotStarter#release()]
     /// when the rewrite has ended.
     public void completeAfterReplacement(Rewrite begun) {
         begin();
         try {
             var content = begun.isRdb() ? newRdb() : recovery.newRespEncoder();
-            var cut = cuts.cut(content, () -> begin(content, begun));
-            background.execute(() -> complete(() -> finish(begun, content, cut)));
+            var snapshot = snapshots.begin(content, () -> begin(content, begun));
+            background.execute(() -> complete(() -> finish(begun, content, snapshot)));
         } catch (RuntimeException e) {
             complete(() -> {
                 begun.abort();
@@ -215,12 +215,12 @@ public final class Rewriter implements AutoCloseable {
         void run() throws IOException;
     }
 
-    /// Runs the rest of a rewrite that has begun, and ends the turn.
-    private void complete(Work rest) {
+    /// Runs the rest of a rewrite that has begun, and releases the permit.
+    private void complete(Work remainingWork) {
         boolean failed = false;
         try {
             try {
-                rest.run();
+                remainingWork.run();
             } finally {
                 recovery.file().endTransitory();
             }
@@ -235,11 +235,11 @@ public final class Rewriter implements AutoCloseable {
     /// Begins a rewrite of the append-only file at the moment when a full resynchronization replaces the data.
     /// The caller holds all slot locks, and calls [#completeAfterReplacement(Rewrite)] afterwards.
     public Rewrite beginAtReplacement(AofWriter writer) {
-        return writer.begin(snapshots.get().beginsAppendOnlyFile());
+        return writer.begin(snapshotConfig.get().beginsAppendOnlyFile());
     }
 
     private RdbSnapshotEncoder newRdb() {
-        var now = snapshots.get();
+        var now = snapshotConfig.get();
         return new RdbSnapshotEncoder(
                 keyspace, policy.get(), now.compresses(), RdbVersion.AUTO, now.directory(), MemoryCeiling.PROCESS);
     }
@@ -266,15 +266,16 @@ public final class Rewriter implements AutoCloseable {
         beganNs = time.nowNs();
     }
 
-    private void finish(Rewrite begun, SnapshotEncoder content, Snapshot cut) throws IOException {
-        snapshot = cut;
+    private void finish(Rewrite begun, SnapshotEncoder content, Snapshot snapshot) throws IOException {
+        currentSnapshot = snapshot;
         if (cancelled) {
-            cut.cancel();
+            snapshot.cancel();
         }
-        var sum = new RdbFileWriter.Checksum(begun.isRdb() && snapshots.get().checksums());
+        var sum =
+                new RdbFileWriter.Checksum(begun.isRdb() && snapshotConfig.get().checksums());
         try {
-            boolean whole = cuts.write(cut, content, piece -> sum.write(piece, begun.base()), true);
-            if (!whole) {
+            boolean isComplete = snapshots.write(snapshot, content, piece -> sum.write(piece, begun.base()), true);
+            if (!isComplete) {
                 var reason = cancelled ? "something else needs the disk" : "the keyspace was emptied meanwhile";
                 if (!recovery.file().isFileComplete()) {
                     cancelled = true; // no write is on disk until a rewrite succeeds, so the next one must not wait
@@ -295,13 +296,13 @@ public final class Rewriter implements AutoCloseable {
             begun.abort();
             throw e;
         } finally {
-            snapshot = null;
+            currentSnapshot = null;
             content.close();
         }
     }
 
-    /// Publishes the result and frees the turn in one step. So a client that sees the result can begin the next
-    /// snapshot at once.
+    /// Publishes the result and releases the permit in one step. So a client that sees the result can begin the
+    /// next snapshot at once.
     private synchronized void end(boolean failed) {
         lastSeconds = (time.nowNs() - beganNs) / 1_000_000_000;
         lastFailed = failed;
@@ -318,13 +319,13 @@ public final class Rewriter implements AutoCloseable {
             lastFailedNs = time.nowNs();
         }
         running = false;
-        cuts.endTurn();
+        snapshots.release();
     }
 
     /// Cancels a rewrite in progress, so that other snapshots can begin soon.
     public void cancel() {
         cancelled = true;
-        var current = snapshot;
+        var current = currentSnapshot;
         if (current != null) {
             current.cancel();
         }

@@ -48,8 +48,8 @@ import org.jspecify.annotations.Nullable;
 /// overwritten before it is on disk. Safe for any thread.
 public final class Saver implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Saver.class.getName());
-    private static final long TURN_MS_MAX = TimeUnit.HOURS.toMillis(1);
-    private static final long TURN_MS = 100;
+    private static final long PERMIT_WAIT_MS_MAX = TimeUnit.HOURS.toMillis(1);
+    private static final long PERMIT_WAIT_MS = 100;
     private static final DateTimeFormatter FILE_TIME =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
@@ -64,7 +64,7 @@ public final class Saver implements AutoCloseable {
             StandardOpenOption.WRITE,
             StandardOpenOption.DELETE_ON_CLOSE);
 
-    private static final SnapshotSink NOWHERE = new SnapshotSink() {
+    private static final SnapshotSink DISCARDING_SINK = new SnapshotSink() {
         @Override
         public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {}
 
@@ -85,7 +85,7 @@ public final class Saver implements AutoCloseable {
     private final String redisVersion;
     private final Disk disk;
     private final Keyspace keyspace;
-    private final SnapshotStarter cuts;
+    private final SnapshotStarter snapshots;
     private final Clock clock;
     private final MonotonicClock time;
     private final ServingState state;
@@ -94,12 +94,12 @@ public final class Saver implements AutoCloseable {
             Thread.ofPlatform().name("save").daemon().factory());
 
     /// Whether a thread waits to begin a scheduled save. It goes on waiting if the save is cancelled.
-    private final AtomicBoolean isAwaitingTurn = new AtomicBoolean();
+    private final AtomicBoolean isAwaitingPermit = new AtomicBoolean();
 
     private volatile boolean running;
     private volatile boolean scheduled;
     private volatile boolean cancelled;
-    private volatile @Nullable Snapshot snapshot;
+    private volatile @Nullable Snapshot currentSnapshot;
     private volatile @Nullable RdbSnapshotEncoder content;
     private volatile boolean lastFailed;
     private volatile long beganNs;
@@ -122,7 +122,7 @@ public final class Saver implements AutoCloseable {
             String redisVersion,
             Disk disk,
             Keyspace keyspace,
-            SnapshotStarter cuts,
+            SnapshotStarter snapshots,
             Clock clock,
             MonotonicClock time,
             ServingState state,
@@ -134,7 +134,7 @@ public final class Saver implements AutoCloseable {
         this.redisVersion = redisVersion;
         this.disk = disk;
         this.keyspace = keyspace;
-        this.cuts = cuts;
+        this.snapshots = snapshots;
         this.clock = clock;
         this.time = time;
         this.state = state;
@@ -150,7 +150,7 @@ public final class Saver implements AutoCloseable {
 
     /// Begins a snapshot if one is due by `save`. Called periodically.
     public void beginIfDue() {
-        if (running || scheduled || !savesByItself()) {
+        if (running || scheduled || !savesAutomatically()) {
             return;
         }
         long changes = changes();
@@ -178,11 +178,11 @@ public final class Saver implements AutoCloseable {
 
     /// Begins to save in the background, unless a snapshot of any kind is being made.
     ///
-    /// @param atTheCut called at the moment when the snapshot is taken
+    /// @param onSnapshotStart called at the moment when the snapshot is taken
     /// @return false if a snapshot is being made
-    public boolean begin(Runnable atTheCut) {
+    public boolean begin(Runnable onSnapshotStart) {
         try {
-            if (!cuts.awaitTurn(0)) {
+            if (!snapshots.tryAcquire(0)) {
                 return false;
             }
         } catch (InterruptedException e) {
@@ -190,37 +190,37 @@ public final class Saver implements AutoCloseable {
             return false;
         }
         running = true;
-        background.execute(() -> saveInTurn(atTheCut));
+        background.execute(() -> saveWithPermit(onSnapshotStart));
         return true;
     }
 
     /// Saves in the background once no other snapshot is being made.
     public void schedule() {
         scheduled = true;
-        if (isAwaitingTurn.getAndSet(true)) {
+        if (isAwaitingPermit.getAndSet(true)) {
             return;
         }
         background.execute(() -> {
-            boolean hasTurn = awaitTurn();
-            isAwaitingTurn.set(false);
-            if (!hasTurn) {
+            boolean hasPermit = acquirePermit();
+            isAwaitingPermit.set(false);
+            if (!hasPermit) {
                 scheduled = false;
             } else if (scheduled) {
-                saveInTurn(() -> {});
+                saveWithPermit(() -> {});
             } else {
-                cuts.endTurn(); // saving was cancelled meanwhile
+                snapshots.release(); // saving was cancelled meanwhile
             }
         });
     }
 
-    private void saveInTurn(Runnable atTheCut) {
+    private void saveWithPermit(Runnable onSnapshotStart) {
         long began = time.nowNs();
         Saved saved = null;
         try {
             running = true;
             scheduled = false;
             LOG.log(Level.INFO, "Background saving started");
-            saved = write(atTheCut, true);
+            saved = write(onSnapshotStart, true);
             LOG.log(
                     saved != null ? Level.INFO : Level.WARNING,
                     saved != null ? "Background saving terminated with success" : "Background saving error");
@@ -229,25 +229,26 @@ public final class Saver implements AutoCloseable {
         }
     }
 
-    /// Publishes the result and frees the turn in one step. So a client that sees the result can save again at once.
+    /// Publishes the result and releases the permit in one step. So a client that sees the result can save again
+    /// at once.
     private synchronized void endInBackground(@Nullable Saved saved, long began) {
         lastSeconds = (time.nowNs() - began) / 1_000_000_000;
         ended(saved, !cancelled);
         running = false;
-        cuts.endTurn();
+        snapshots.release();
     }
 
     /// Saves, and returns when that is done; waits until no other snapshot is being made.
     ///
     /// @return false if it failed; the log says why
     public boolean save() {
-        if (!awaitTurn()) {
+        if (!acquirePermit()) {
             return false;
         }
         try {
             return writeAndWait();
         } finally {
-            cuts.endTurn();
+            snapshots.release();
         }
     }
 
@@ -257,7 +258,7 @@ public final class Saver implements AutoCloseable {
     public boolean saveLast() {
         cancel();
         try {
-            cuts.awaitLastTurn();
+            snapshots.acquireForFinalSave();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
@@ -265,13 +266,13 @@ public final class Saver implements AutoCloseable {
         try {
             return writeAndWait();
         } finally {
-            cuts.endLastTurn();
+            snapshots.releaseAfterFinalSave();
         }
     }
 
-    private boolean awaitTurn() {
+    private boolean acquirePermit() {
         try {
-            return cuts.awaitTurn(TURN_MS_MAX);
+            return snapshots.tryAcquire(PERMIT_WAIT_MS_MAX);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
@@ -288,21 +289,21 @@ public final class Saver implements AutoCloseable {
     private record Saved(long changes, long flushes) {}
 
     /// Returns null if no file was saved; the log says why.
-    private @Nullable Saved write(Runnable atTheCut, boolean givesWay) {
+    private @Nullable Saved write(Runnable onSnapshotStart, boolean isThrottled) {
         cancelled = false;
         beganNs = time.nowNs();
-        var told = new boolean[1];
-        Runnable once = () -> {
-            if (!told[0]) {
-                told[0] = true;
-                atTheCut.run();
+        var wasCalled = new boolean[1];
+        Runnable callOnce = () -> {
+            if (!wasCalled[0]) {
+                wasCalled[0] = true;
+                onSnapshotStart.run();
             }
         };
         try {
             for (int attempt = 0; attempt < ATTEMPTS_MAX && !cancelled; attempt++) {
                 Saved saved;
                 try {
-                    saved = attempt(once, givesWay);
+                    saved = attempt(callOnce, isThrottled);
                 } catch (SnapshotOverrunException overrun) { // one large DEL can cause it, with a healthy disk
                     if (attempt == ATTEMPTS_MAX - 1) {
                         throw overrun;
@@ -332,44 +333,44 @@ public final class Saver implements AutoCloseable {
         } catch (RuntimeException e) {
             LOG.log(Level.SEVERE, "Error saving DB on disk", e);
         } finally {
-            once.run();
+            callOnce.run();
         }
         return null;
     }
 
     /// Returns null if the snapshot was cancelled, or if the databases were emptied meanwhile.
-    private @Nullable Saved attempt(Runnable atTheCut, boolean givesWay) throws IOException {
+    private @Nullable Saved attempt(Runnable onSnapshotStart, boolean isThrottled) throws IOException {
         var now = config.get();
         var temporary = TemporaryFile.in(now.directory(), "", "rdb");
-        var atCut = new Saved[1];
+        var countersAtStart = new Saved[1];
         var version = now.version();
         try (var rdb = newEncoder(now, version);
                 var file = new RdbFileWriter(disk, temporary, now.path(), now.checksums())) {
-            var cut = cuts.cut(rdb, () -> {
+            var snapshot = snapshots.begin(rdb, () -> {
                 var saved = position.get()
                         .map(exact -> version.fieldTimes() == FieldTimes.NONE ? exact.asLossy() : exact)
                         .map(SavedPosition::text)
                         .orElse("");
                 rdb.begin(redisVersion, clock.nowMs(), null, saved, libraries.get());
-                atCut[0] = new Saved(keyspace.changes(), keyspace.flushes());
+                countersAtStart[0] = new Saved(keyspace.changes(), keyspace.flushes());
             });
             content = rdb;
-            snapshot = cut;
+            currentSnapshot = snapshot;
             if (cancelled) {
-                cut.cancel();
+                snapshot.cancel();
             }
-            atTheCut.run();
-            if (!cuts.write(cut, rdb, file::write, givesWay)) {
+            onSnapshotStart.run();
+            if (!snapshots.write(snapshot, rdb, file::write, isThrottled)) {
                 return null;
             }
             file.complete();
             warnOfLostTimes(rdb);
         } finally {
-            snapshot = null;
+            currentSnapshot = null;
             content = null;
         }
         LOG.log(Level.INFO, "DB saved on disk");
-        return atCut[0];
+        return countersAtStart[0];
     }
 
     private RdbSnapshotEncoder newEncoder(SnapshotConfig settings, RdbVersion version) {
@@ -381,31 +382,33 @@ public final class Saver implements AutoCloseable {
     /// made.
     ///
     /// @param prefix of the file's name: lower-case words with a hyphen after each
-    /// @param givenUp returns true to cancel
+    /// @param isCancelled returns true to cancel
     /// @return the file; null if the snapshot was cancelled
-    public @Nullable Path saveCopy(String prefix, BooleanSupplier givenUp) throws IOException, InterruptedException {
+    public @Nullable Path saveCopy(String prefix, BooleanSupplier isCancelled)
+            throws IOException, InterruptedException {
         var time = FILE_TIME.format(Instant.ofEpochMilli(clock.nowMs()));
-        return saveCopy(prefix, time + "-" + ProcessHandle.current().pid() + ".rdb", givenUp);
+        return saveCopy(prefix, time + "-" + ProcessHandle.current().pid() + ".rdb", isCancelled);
     }
 
     /// Like [#saveCopy(String, BooleanSupplier)], but the name ends with `dbfilename`, so that the last such copy is
     /// replaced.
     ///
     /// @throws IOException also if the copy could take the room that the next snapshots need
-    public @Nullable Path replaceCopy(String prefix, BooleanSupplier givenUp) throws IOException, InterruptedException {
+    public @Nullable Path replaceCopy(String prefix, BooleanSupplier isCancelled)
+            throws IOException, InterruptedException {
         var now = config.get();
         try (var space = disk.space(now.directory())) {
             if (space.freeBytes() < COPIES_IN_FREE_SPACE * keyspace.usedMemory()) {
                 throw new IOException("the disk has too little room");
             }
         }
-        return saveCopy(prefix, now.fileName(), givenUp);
+        return saveCopy(prefix, now.fileName(), isCancelled);
     }
 
-    private @Nullable Path saveCopy(String prefix, String suffix, BooleanSupplier givenUp)
+    private @Nullable Path saveCopy(String prefix, String suffix, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        while (!cuts.awaitTurn(TURN_MS)) {
-            if (givenUp.getAsBoolean()) {
+        while (!snapshots.tryAcquire(PERMIT_WAIT_MS)) {
+            if (isCancelled.getAsBoolean()) {
                 return null;
             }
         }
@@ -414,14 +417,15 @@ public final class Saver implements AutoCloseable {
         try (var rdb = newEncoder(now, now.version());
                 var file = new RdbFileWriter(
                         disk, TemporaryFile.in(now.directory(), prefix, "rdb"), path, now.checksums())) {
-            var cut = cuts.cut(rdb, () -> rdb.begin(redisVersion, clock.nowMs(), null, "", libraries.get()));
+            var snapshot =
+                    snapshots.begin(rdb, () -> rdb.begin(redisVersion, clock.nowMs(), null, "", libraries.get()));
             SnapshotFileWriter.Pieces pieces = piece -> {
-                if (givenUp.getAsBoolean()) {
-                    cut.cancel();
+                if (isCancelled.getAsBoolean()) {
+                    snapshot.cancel();
                 }
                 file.write(piece);
             };
-            if (!cuts.write(cut, rdb, pieces, false)) {
+            if (!snapshots.write(snapshot, rdb, pieces, false)) {
                 return null;
             }
             file.complete();
@@ -430,7 +434,7 @@ public final class Saver implements AutoCloseable {
         } catch (UncheckedIOException e) {
             throw new IOException(e.getMessage(), e);
         } finally {
-            cuts.endTurn();
+            snapshots.release();
         }
     }
 
@@ -455,14 +459,14 @@ public final class Saver implements AutoCloseable {
     /// Writes a snapshot for a replica into an unlinked file, which disappears when it is closed. Waits until no other
     /// snapshot is being made.
     ///
-    /// @param atTheCut called under all slot locks at the moment when the snapshot is taken; called again if the
-    ///     snapshot must be repeated because the databases were emptied meanwhile
-    /// @param givenUp returns true to cancel; checked while waiting for another snapshot, and periodically while
-    ///     the file is written
+    /// @param onSnapshotStart called under all slot locks at the moment when the snapshot is taken; called again
+    ///     if the snapshot must be repeated because the databases were emptied meanwhile
+    /// @param isCancelled returns true to cancel; checked while waiting for another snapshot, and periodically
+    ///     while the file is written
     /// @return null if the snapshot was cancelled
-    public @Nullable FileChannel write(Contents contents, Runnable atTheCut, BooleanSupplier givenUp)
+    public @Nullable FileChannel write(Contents contents, Runnable onSnapshotStart, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        return write(contents, _ -> true, atTheCut, givenUp);
+        return write(contents, _ -> true, onSnapshotStart, isCancelled);
     }
 
     /// An additional condition to wait for before the snapshot is taken. No other snapshot can be made during the wait.
@@ -476,64 +480,64 @@ public final class Saver implements AutoCloseable {
     ///
     /// @param readiness polled as soon as no other snapshot is being made
     public @Nullable FileChannel write(
-            Contents contents, Readiness readiness, Runnable atTheCut, BooleanSupplier givenUp)
+            Contents contents, Readiness readiness, Runnable onSnapshotStart, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        while (!cuts.awaitTurn(TURN_MS)) {
-            if (givenUp.getAsBoolean()) {
+        while (!snapshots.tryAcquire(PERMIT_WAIT_MS)) {
+            if (isCancelled.getAsBoolean()) {
                 return null;
             }
         }
         try {
             cancelled = false;
-            while (!readiness.await(TURN_MS)) {
-                if (cancelled || cuts.isLast() || givenUp.getAsBoolean()) {
+            while (!readiness.await(PERMIT_WAIT_MS)) {
+                if (cancelled || snapshots.isFinalSave() || isCancelled.getAsBoolean()) {
                     return null;
                 }
             }
-            for (int attempt = 0; attempt < ATTEMPTS_MAX && !cancelled && !givenUp.getAsBoolean(); attempt++) {
-                var file = unnamed(contents, atTheCut, givenUp);
+            for (int attempt = 0; attempt < ATTEMPTS_MAX && !cancelled && !isCancelled.getAsBoolean(); attempt++) {
+                var file = writeUnnamedFile(contents, onSnapshotStart, isCancelled);
                 if (file != null) {
                     return file;
                 }
             }
             return null;
         } finally {
-            cuts.endTurn();
+            snapshots.release();
         }
     }
 
     /// Returns null if the snapshot was cancelled, or the databases were emptied meanwhile.
-    private @Nullable FileChannel unnamed(Contents contents, Runnable atTheCut, BooleanSupplier givenUp)
-            throws IOException {
+    private @Nullable FileChannel writeUnnamedFile(
+            Contents contents, Runnable onSnapshotStart, BooleanSupplier isCancelled) throws IOException {
         var now = config.get();
         var path = TemporaryFile.in(now.directory(), "replica-", "rdb");
         var file = FileChannel.open(path, UNNAMED, PosixFilePermissions.asFileAttribute(PrivateFiles.OWNER));
-        boolean whole = false;
+        boolean isComplete = false;
         try (var rdb = newEncoder(now, contents.version())) {
             var sum = new RdbFileWriter.Checksum(now.checksums());
-            var cut = cuts.cut(contents.keys() ? rdb : NOWHERE, () -> {
+            var snapshot = snapshots.begin(contents.keys() ? rdb : DISCARDING_SINK, () -> {
                 rdb.begin(redisVersion, clock.nowMs(), null, "", contents.libraries() ? libraries.get() : List.of());
-                atTheCut.run();
+                onSnapshotStart.run();
             });
-            snapshot = cut;
+            currentSnapshot = snapshot;
             SnapshotFileWriter.Pieces pieces = piece -> {
-                if (givenUp.getAsBoolean()) {
-                    cut.cancel();
+                if (isCancelled.getAsBoolean()) {
+                    snapshot.cancel();
                 }
                 sum.write(piece, file);
             };
-            whole = cuts.write(cut, rdb, pieces, true);
-            if (whole) {
+            isComplete = snapshots.write(snapshot, rdb, pieces, true);
+            if (isComplete) {
                 sum.end(file);
                 warnOfLostTimes(rdb);
             }
         } finally {
-            snapshot = null;
-            if (!whole) {
+            currentSnapshot = null;
+            if (!isComplete) {
                 file.close();
             }
         }
-        return whole ? file : null;
+        return isComplete ? file : null;
     }
 
     /// Records the result of a snapshot. After a failure, writes are refused first, and only then does INFO show the
@@ -569,7 +573,7 @@ public final class Saver implements AutoCloseable {
     }
 
     /// Whether `save` is configured, so that snapshots are made automatically, and when the process ends.
-    public boolean savesByItself() {
+    public boolean savesAutomatically() {
         return !config.get().points().isEmpty() && !isSuspended.getAsBoolean();
     }
 
@@ -610,10 +614,10 @@ public final class Saver implements AutoCloseable {
     /// How many keys the current snapshot has written, and how many it has in all; both 0 if there is none.
     public Progress progress() {
         var current = content;
-        return current == null ? new Progress(0, 0) : new Progress(current.records(), current.recordsInAll());
+        return current == null ? new Progress(0, 0) : new Progress(current.records(), current.totalRecords());
     }
 
-    public record Progress(long keys, long keysInAll) {}
+    public record Progress(long keys, long totalKeys) {}
 
     /// Cancels a save in the background that is in progress or scheduled. As in Redis, that does not count as a
     /// failure.
@@ -631,7 +635,7 @@ public final class Saver implements AutoCloseable {
     /// Cancels the snapshot in progress, so that others can begin soon.
     public void cancel() {
         cancelled = true;
-        var current = snapshot;
+        var current = currentSnapshot;
         if (current != null) {
             current.cancel();
         }

@@ -25,23 +25,24 @@ final class SnapshotFileWriter {
         void write(ByteBuf piece) throws IOException;
     }
 
-    private final Snapshot cut;
+    private final Snapshot snapshot;
     private final SnapshotEncoder content;
     private final Pieces file;
-    private final boolean givesWay;
-    private final LongConsumer waiting;
+    private final boolean isThrottled;
+    private final LongConsumer onPendingBytes;
 
-    /// @param givesWay whether to pause between pieces, so that clients have priority; otherwise the snapshot takes as
-    ///     little time as possible
-    /// @param waiting receives the number of bytes buffered in memory, so that writes can pause if the disk is too
-    ///     slow
-    SnapshotFileWriter(Snapshot cut, SnapshotEncoder content, Pieces file, boolean givesWay, LongConsumer waiting) {
-        this.cut = cut;
+    /// @param isThrottled whether to pause between pieces, so that clients have priority; otherwise the snapshot
+    ///     takes as little time as possible
+    /// @param onPendingBytes receives the number of bytes buffered in memory, so that writes can pause if the disk
+    ///     is too slow
+    SnapshotFileWriter(
+            Snapshot snapshot, SnapshotEncoder content, Pieces file, boolean isThrottled, LongConsumer onPendingBytes) {
+        this.snapshot = snapshot;
         this.content = content;
         this.file = file;
-        this.givesWay = givesWay;
-        this.waiting = waiting;
-        content.onGrowth(waiting);
+        this.isThrottled = isThrottled;
+        this.onPendingBytes = onPendingBytes;
+        content.onGrowth(onPendingBytes);
     }
 
     /// Returns when the file is complete.
@@ -50,29 +51,29 @@ final class SnapshotFileWriter {
     ///     used then
     /// @throws IOException if the file cannot be written, or a [SnapshotOverrunException]
     boolean run() throws IOException {
-        boolean whole;
+        boolean isComplete;
         try {
-            whole = cut.run(this::passSome);
+            isComplete = snapshot.run(this::writeFullPieces);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } finally {
             content.onGrowth(bytes -> {});
-            waiting.accept(0);
+            onPendingBytes.accept(0);
         }
         if (content.isOverrun()) {
             throw new SnapshotOverrunException();
         }
-        if (whole) {
-            passAll();
+        if (isComplete) {
+            writeAllPieces();
             content.end();
-            passAll();
+            writeAllPieces();
         }
-        return whole;
+        return isComplete;
     }
 
-    private void passSome() {
+    private void writeFullPieces() {
         if (content.isOverrun()) {
-            cut.cancel();
+            snapshot.cancel();
             return;
         }
         if (content.size() <= PIECE_BYTES) {
@@ -80,10 +81,10 @@ final class SnapshotFileWriter {
         }
         try {
             do {
-                pass();
+                writePiece();
             } while (content.size() > PIECE_BYTES && !content.isOverrun());
-            waiting.accept(content.size());
-            if (givesWay) {
+            onPendingBytes.accept(content.size());
+            if (isThrottled) {
                 LockSupport.parkNanos(PAUSE_NS);
             }
         } catch (IOException e) {
@@ -91,17 +92,17 @@ final class SnapshotFileWriter {
         }
     }
 
-    private void passAll() throws IOException {
+    private void writeAllPieces() throws IOException {
         try {
             while (content.size() > 0) {
-                pass();
+                writePiece();
             }
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
     }
 
-    private void pass() throws IOException {
+    private void writePiece() throws IOException {
         var piece = content.take();
         if (piece != null) {
             try {

@@ -16,16 +16,16 @@ import org.jspecify.annotations.Nullable;
 /// lock. A replica appends what it received and then applies it; it does so between [#beginApplying()] and
 /// [#endApplying()], and no snapshot begins between the two. Safe for any thread.
 public final class SnapshotStarter {
-    private static final long LAST_TURN_MS = 10;
+    private static final long CANCEL_PERIOD_MS = 10;
 
     private final Keyspace keyspace;
     private final FileProgress disk;
-    private final Semaphore turn = new Semaphore(1, true);
+    private final Semaphore permit = new Semaphore(1, true);
     private final ReentrantLock applying = new ReentrantLock();
     private volatile @Nullable Snapshot current;
 
     /// Whether the final save before shutdown is waiting or running. No other snapshot may delay it.
-    private volatile boolean isLast;
+    private volatile boolean isFinalSave;
 
     /// @param disk receives the number of snapshot bytes that are waiting to be written
     public SnapshotStarter(Keyspace keyspace, FileProgress disk) {
@@ -35,23 +35,24 @@ public final class SnapshotStarter {
 
     /// Writes a snapshot to the disk, and returns when the file is complete. Writes pause while the disk is too slow.
     ///
-    /// @param givesWay see [SnapshotFileWriter]
+    /// @param isThrottled see [SnapshotFileWriter]
     /// @return false if the snapshot was cancelled, or the databases were emptied: the file cannot be
     ///     used then
-    boolean write(Snapshot cut, SnapshotEncoder content, SnapshotFileWriter.Pieces file, boolean givesWay)
+    boolean write(Snapshot snapshot, SnapshotEncoder content, SnapshotFileWriter.Pieces file, boolean isThrottled)
             throws IOException {
-        return new SnapshotFileWriter(cut, content, file, givesWay, disk::snapshotPending).run();
+        return new SnapshotFileWriter(snapshot, content, file, isThrottled, disk::snapshotPending).run();
     }
 
-    /// Waits until no other snapshot is in progress, and then keeps others from beginning.
+    /// Acquires the permit for a snapshot: waits until no other is in progress, and then keeps others from
+    /// beginning.
     ///
     /// @return false after a timeout
-    public boolean awaitTurn(long milliseconds) throws InterruptedException {
-        if (!turn.tryAcquire(milliseconds, TimeUnit.MILLISECONDS)) {
+    public boolean tryAcquire(long milliseconds) throws InterruptedException {
+        if (!permit.tryAcquire(milliseconds, TimeUnit.MILLISECONDS)) {
             return false;
         }
-        if (isLast) {
-            turn.release();
+        if (isFinalSave) {
+            permit.release();
             return false;
         }
         return true;
@@ -59,19 +60,19 @@ public final class SnapshotStarter {
 
     /// Whether a thread waits for the snapshot in progress to end.
     public boolean isAwaited() {
-        return turn.hasQueuedThreads() || isLast;
+        return permit.hasQueuedThreads() || isFinalSave;
     }
 
     /// Whether the final save before shutdown is waiting or running.
-    boolean isLast() {
-        return isLast;
+    boolean isFinalSave() {
+        return isFinalSave;
     }
 
     /// Cancels any snapshot in progress, and returns when it has ended. From now on, only the caller can begin a
-    /// snapshot, until [#endLastTurn()]. Used for the final save before shutdown.
-    public void awaitLastTurn() throws InterruptedException {
-        isLast = true;
-        while (!turn.tryAcquire(LAST_TURN_MS, TimeUnit.MILLISECONDS)) {
+    /// snapshot, until [#releaseAfterFinalSave()]. Used for the final save before shutdown.
+    public void acquireForFinalSave() throws InterruptedException {
+        isFinalSave = true;
+        while (!permit.tryAcquire(CANCEL_PERIOD_MS, TimeUnit.MILLISECONDS)) {
             var inProgress = current;
             if (inProgress != null) {
                 inProgress.cancel();
@@ -80,21 +81,21 @@ public final class SnapshotStarter {
     }
 
     /// Allows other snapshots again after the final save, in case the process does not end after all.
-    public void endLastTurn() {
-        isLast = false;
-        turn.release();
+    public void releaseAfterFinalSave() {
+        isFinalSave = false;
+        permit.release();
     }
 
-    /// Called when the snapshot is complete, so that another one can begin.
-    public void endTurn() {
-        turn.release();
+    /// Releases the permit when the snapshot is complete, so that another one can begin.
+    public void release() {
+        permit.release();
     }
 
-    /// Begins a snapshot, after [#awaitTurn(long)].
-    public Snapshot cut(SnapshotSink sink, Runnable atTheCut) {
+    /// Begins a snapshot, after [#tryAcquire(long)].
+    public Snapshot begin(SnapshotSink sink, Runnable onSnapshotStart) {
         applying.lock();
         try {
-            var begun = keyspace.cut(sink, () -> exclusively(atTheCut::run));
+            var begun = keyspace.beginSnapshot(sink, () -> exclusively(onSnapshotStart::run));
             current = begun;
             return begun;
         } finally {

@@ -26,7 +26,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     private int claimed = Type.NONE;
 
     // Whether the RDB data of the current stream says how many entries each group has read.
-    private boolean knowsReads;
+    private boolean streamHasEntriesRead;
     private @Nullable StreamGroup group;
     private @Nullable StreamConsumer consumer;
 
@@ -50,11 +50,11 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     /// Begins a new value, which replaces the one at the key.
     ///
-    /// @param itsExpiryMs a time, or [Strings#NO_EXPIRY]
-    public void begin(Slice itsKey, long itsExpiryMs) {
-        access.requireLoadRoom(itsKey.length());
-        key = itsKey;
-        expiresAtMs = itsExpiryMs;
+    /// @param newExpiryMs a time, or [Strings#NO_EXPIRY]
+    public void begin(Slice newKey, long newExpiryMs) {
+        access.requireLoadRoom(newKey.length());
+        key = newKey;
+        expiresAtMs = newExpiryMs;
         claimed = Type.NONE;
     }
 
@@ -143,8 +143,8 @@ public final class KeyspaceRdbSink implements RdbSink {
     }
 
     @Override
-    public void chunk(SharedNames itsNames) {
-        shared = itsNames;
+    public void chunk(SharedNames fieldNames) {
+        shared = fieldNames;
     }
 
     @Override
@@ -175,10 +175,10 @@ public final class KeyspaceRdbSink implements RdbSink {
     }
 
     @Override
-    public void stream(StreamId last, StreamId deleted, long added, boolean itKnowsReads) {
+    public void stream(StreamId last, StreamId deleted, long added, boolean hasEntriesRead) {
         createStream(); // if the stream has no entries
         access.streams().set(last, added, deleted);
-        knowsReads = itKnowsReads;
+        streamHasEntriesRead = hasEntriesRead;
     }
 
     @Override
@@ -210,7 +210,10 @@ public final class KeyspaceRdbSink implements RdbSink {
         access.requireLoadRoom(name.length());
         var stream = access.streams();
         stream.groups()
-                .create(name, delivered, knowsReads ? read : stream.content().readUpTo(delivered));
+                .create(
+                        name,
+                        delivered,
+                        streamHasEntriesRead ? read : stream.content().readUpTo(delivered));
         group = stream.content().group(name);
     }
 

@@ -9,14 +9,14 @@ public final class LoadProgress {
 
     private final long beganMs;
     private final long beganNs = System.nanoTime();
-    private final long bytesInAll;
+    private final long totalBytes;
     private volatile long bytes;
     private volatile long keys;
     private volatile long keysExpired;
 
-    public LoadProgress(long beganMs, long bytesInAll) {
+    public LoadProgress(long beganMs, long totalBytes) {
         this.beganMs = beganMs;
-        this.bytesInAll = bytesInAll;
+        this.totalBytes = totalBytes;
     }
 
     public static LoadProgress none() {
@@ -40,16 +40,16 @@ public final class LoadProgress {
 
     /// 0 to 100.
     public double percent() {
-        return bytesInAll == 0 ? 0 : 100.0 * bytes / bytesInAll;
+        return totalBytes == 0 ? 0 : 100.0 * bytes / totalBytes;
     }
 
     /// The fields of INFO during loading (server.c, genRedisInfoString).
     public void write(InfoLines to) {
         long elapsedMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
         long done = bytes;
-        long etaSeconds = done == 0 ? 1 : Math.max(0, (bytesInAll - done) * elapsedMs / done / 1000);
+        long etaSeconds = done == 0 ? 1 : Math.max(0, (totalBytes - done) * elapsedMs / done / 1000);
         to.line("loading_start_time", beganMs / 1000);
-        to.line("loading_total_bytes", bytesInAll);
+        to.line("loading_total_bytes", totalBytes);
         to.line("loading_rdb_used_mem", 0);
         to.line("loading_loaded_bytes", done);
         to.line("loading_loaded_perc", percent(), 2);

@@ -76,9 +76,9 @@ public final class Lzf {
     }
 
     private static int run(long from, int match, int at, int length) {
-        int most = Math.min(MATCH_MAX, length - at);
+        int lengthMax = Math.min(MATCH_MAX, length - at);
         int run = MATCH_MIN;
-        while (run < most && Memory.getByte(from + match + run) == Memory.getByte(from + at + run)) {
+        while (run < lengthMax && Memory.getByte(from + match + run) == Memory.getByte(from + at + run)) {
             run++;
         }
         return run;

@@ -31,8 +31,8 @@ final class PackedEntries {
     /// Begins before the first entry of a block.
     ///
     /// @throws RdbException if the block's header is wrong
-    PackedEntries open(Format itsFormat, Slice block) throws RdbException {
-        format = itsFormat;
+    PackedEntries open(Format newFormat, Slice block) throws RdbException {
+        format = newFormat;
         at = block.address();
         end = at + block.length();
         count = COUNT_UNKNOWN;

@@ -38,7 +38,7 @@ public final class RdbLoad {
     private int database;
     private String streamDatabase = "0";
     private @Nullable SavedPosition position;
-    private BooleanSupplier givenUp = () -> false;
+    private BooleanSupplier isCancelled = () -> false;
 
     /// Entries that were found and are not loaded yet.
     private @Nullable RdbPart part;
@@ -68,7 +68,7 @@ public final class RdbLoad {
 
     /// Makes the load fail as soon as a condition is true, which is checked about once for each MB.
     public void endIf(BooleanSupplier condition) {
-        givenUp = condition;
+        isCancelled = condition;
     }
 
     /// Loads the file.
@@ -109,10 +109,10 @@ public final class RdbLoad {
             }
             progress.reached(reader.position(), loaders.keys(), loaders.keysExpired());
         } catch (RdbException e) {
-            var where = e.at(reader.position(), at);
+            var located = e.at(reader.position(), at);
             throw new IOException(
                     "%s cannot be loaded: at byte %d, in what begins at byte %d: %s. Restore it from a copy, or see what redis-check-rdb says of it."
-                            .formatted(path, where.position(), where.start(), e.getMessage()),
+                            .formatted(path, located.position(), located.start(), e.getMessage()),
                     e);
         } finally {
             reader.close();
@@ -226,7 +226,7 @@ public final class RdbLoad {
     }
 
     private void requireNotCancelled() throws IOException {
-        if (givenUp.getAsBoolean()) {
+        if (isCancelled.getAsBoolean()) {
             throw new IOException("loading was cancelled");
         }
     }

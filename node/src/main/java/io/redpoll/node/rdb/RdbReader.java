@@ -120,9 +120,12 @@ public final class RdbReader implements AutoCloseable {
                 long earliest = littleEndian();
                 long count = count();
                 for (long left = count; left > 0; left--) {
-                    long behind = count();
+                    long relativeExpiry = count();
                     var field = string(first);
-                    sink.field(field, string(second), behind == 0 ? Strings.NO_EXPIRY : time(earliest + behind - 1));
+                    sink.field(
+                            field,
+                            string(second),
+                            relativeExpiry == 0 ? Strings.NO_EXPIRY : time(earliest + relativeExpiry - 1));
                 }
                 yield count > 0;
             }
@@ -337,8 +340,8 @@ public final class RdbReader implements AutoCloseable {
         if ((width != 2 && width != 4 && width != 8) || count * width != numbers.length() - 8) {
             throw new RdbException("an intset is damaged");
         }
-        long behind = numbers.address() + numbers.length();
-        for (long each = numbers.address() + 8; each < behind; each += width) {
+        long numbersEnd = numbers.address() + numbers.length();
+        for (long each = numbers.address() + 8; each < numbersEnd; each += width) {
             long number = width == 2 ? Memory.getShort(each) : width == 4 ? Memory.getInt(each) : Memory.getLong(each);
             sink.member(first.of(number));
         }

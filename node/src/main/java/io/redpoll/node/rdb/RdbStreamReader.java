@@ -133,7 +133,7 @@ final class RdbStreamReader implements AutoCloseable {
             }
             for (long consumers = from.count(); consumers > 0; consumers--) {
                 from.skipString();
-                from.skip(knowsActivity(type) ? 2 * Long.BYTES : Long.BYTES);
+                from.skip(hasActiveTime(type) ? 2 * Long.BYTES : Long.BYTES);
                 for (long pending = from.count(); pending > 0; pending--) {
                     from.skip(ID_BYTES);
                 }
@@ -157,7 +157,7 @@ final class RdbStreamReader implements AutoCloseable {
         skipLengths(2, from);
     }
 
-    private static boolean knowsActivity(int type) {
+    private static boolean hasActiveTime(int type) {
         return type == RdbType.STREAM_3 || type == RdbType.STREAM_4;
     }
 
@@ -273,7 +273,7 @@ final class RdbStreamReader implements AutoCloseable {
         for (long left = from.count(); left > 0; left--) {
             var consumer = consumerNames.next(from);
             long seenMs = from.littleEndian();
-            sink.consumer(consumer, seenMs, knowsActivity(type) ? from.littleEndian() : seenMs);
+            sink.consumer(consumer, seenMs, hasActiveTime(type) ? from.littleEndian() : seenMs);
             for (long own = from.count(); own > 0; own--) {
                 var id = pending.readId();
                 if (!pending.take(id)) {

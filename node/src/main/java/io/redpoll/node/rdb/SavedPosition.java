@@ -60,10 +60,10 @@ public record SavedPosition(String owner, long offset, EpochTable epochs) {
                         URLDecoder.decode(parts[2], StandardCharsets.UTF_8)));
             }
             long offset = Long.parseLong(words[1]);
-            boolean isSound = !starts.isEmpty()
+            boolean isValid = !starts.isEmpty()
                     && offset >= starts.getLast().offset()
                     && starts.stream().allMatch(start -> EpochTable.isStorable(start.epoch(), start.coordinator()));
-            return isSound ? new SavedPosition(words[0], offset, EpochTable.of(starts)) : null;
+            return isValid ? new SavedPosition(words[0], offset, EpochTable.of(starts)) : null;
         } catch (IllegalArgumentException | IndexOutOfBoundsException damaged) {
             return null;
         }

@@ -410,7 +410,7 @@ public final class Keyspace {
     /// slots are locked. The caller holds no slot lock.
     ///
     /// @throws IllegalStateException if another snapshot is not complete
-    public Snapshot cut(SnapshotSink sink, Runnable onStart) {
+    public Snapshot beginSnapshot(SnapshotSink sink, Runnable onStart) {
         locks.lockAll();
         try {
             return databases.beginSnapshot(sink, onStart);

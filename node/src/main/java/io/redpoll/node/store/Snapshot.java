@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Nothing is copied, and the process does not fork. The start of a snapshot (the *cut*) gives it a number. A segment
 /// with a lower number is not saved yet. Before a thread changes a record in such a segment for the first time, it
-/// passes the old record to the sink and marks the record as done. Records that are created after the cut are marked as
-/// well. One thread iterates over the segments, passes all unmarked records to the sink, and clears the marks. Segments
-/// that are created after the cut have its number from the start. So a writer has extra work only once for each record
-/// that it changes, and the only extra memory is that of the sink.
+/// passes the old record to the sink and marks the record as done. Records that are created after the start are
+/// marked as well. One thread iterates over the segments, passes all unmarked records to the sink, and clears the
+/// marks. Segments that are created after the start have its number from the start. So a writer has extra work
+/// only once for each record that it changes, and the only extra memory is that of the sink.
 ///
 /// The snapshot follows the content of a database through SWAPDB. FLUSHDB passes a small database to the sink first.
 /// A larger one cancels the snapshot, because the sink would need as much memory as the flush should free.
@@ -38,7 +38,7 @@ public final class Snapshot {
     /// Null until the first swap. Changed under all slot locks.
     private volatile @Nullable Swaps swaps;
 
-    /// The permutation of the databases since the cut, in both directions.
+    /// The permutation of the databases since the snapshot began, in both directions.
     private static final class Swaps {
         final int[] numbersAtCut;
         final int[] numbersNow;
@@ -80,7 +80,7 @@ public final class Snapshot {
     public boolean run(Runnable between) {
         try {
             for (int number = 0; number < databases.count(); number++) {
-                // A database that was created later was empty at the cut.
+                // A database that was created later was empty when the snapshot began.
                 var database = databases.getIfPresent(number);
                 for (int slot = 0; database != null && slot < HashSlot.COUNT && !cancelled; slot++) {
                     if (!isEmpty(database, slot)) {
@@ -113,7 +113,7 @@ public final class Snapshot {
 
     /// Saves a slot. The lock is held for one segment at a time, or for a part of one if its values are large.
     ///
-    /// @param database its number at the cut
+    /// @param database its number when the snapshot began
     private void walk(int database, int slot, Runnable between) {
         long position = 0;
         boolean atEnd;

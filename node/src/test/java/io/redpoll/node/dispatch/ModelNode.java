@@ -141,7 +141,7 @@ public final class ModelNode implements AutoCloseable {
         var state = new ServingState(false, "0".repeat(40));
         dispatch = new TestDispatch(state, keyspace, journal, slab, () -> nowMs);
         expirer = dispatch.newExpirer(() -> elapsedNs);
-        var cuts = new SnapshotStarter(keyspace, journal.file());
+        var snapshots = new SnapshotStarter(keyspace, journal.file());
         var recovery = new Recovery(
                 () -> "",
                 JournalConfig.defaults(NOWHERE),
@@ -161,7 +161,7 @@ public final class ModelNode implements AutoCloseable {
                 "7.2.4",
                 recovery,
                 keyspace,
-                cuts,
+                snapshots,
                 () -> nowMs,
                 () -> elapsedNs);
         dispatch.commands(CommandTable.of(
@@ -207,7 +207,7 @@ public final class ModelNode implements AutoCloseable {
                                 dispatch.appliers(),
                                 recovery,
                                 rewriter,
-                                cuts,
+                                snapshots,
                                 () -> NOWHERE)),
                 new ConfigCommands(config, () -> {})));
         dispatcher = dispatch.dispatcher();
@@ -401,7 +401,7 @@ public final class ModelNode implements AutoCloseable {
     /// @param writes runs after the snapshot has begun, before it has copied a key
     public ModelNode fromSnapshot(Runnable writes) {
         var snapshot = new RespSnapshotEncoder(NOWHERE, MemoryCeiling.PROCESS);
-        var walk = keyspace.cut(snapshot, () -> {});
+        var walk = keyspace.beginSnapshot(snapshot, () -> {});
         writes.run();
         walk.run();
         var other = empty();

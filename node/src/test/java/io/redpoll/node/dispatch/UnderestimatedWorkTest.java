@@ -548,7 +548,7 @@ class UnderestimatedWorkTest {
                         && dispatch.longCommands().any());
             }
         };
-        return keyspace.cut(sink, () -> {});
+        return keyspace.beginSnapshot(sink, () -> {});
     }
 
     private final class Slow implements Family {

@@ -108,8 +108,8 @@ class HotKeysTest {
     void itEndsWhenItsTimeIsUp() {
         var search = new HotKeys(new Search(true, false, 10, 2, 1, null), 0);
         long now = System.nanoTime();
-        assertTrue(search.goesOn(now));
-        assertFalse(search.goesOn(now + TimeUnit.SECONDS.toNanos(2)));
+        assertTrue(search.isRunning(now));
+        assertFalse(search.isRunning(now + TimeUnit.SECONDS.toNanos(2)));
         search.ran(1, 1, List.of(key(1))::get, 1);
         assertTrue(search.found().isOver());
         assertEquals(2000, search.found().tookMs());

@@ -64,7 +64,7 @@ class PieceQueueTest {
         var keyspace = new Keyspace(new KeyspaceConfig(), new Slab(1L << 30), () -> 1);
         try (var encoder = new RespSnapshotEncoder(directory.resolve("missing"), full)) {
             set(keyspace, "x".repeat(5_000_000));
-            var snapshot = keyspace.cut(encoder, () -> {});
+            var snapshot = keyspace.beginSnapshot(encoder, () -> {});
             set(keyspace, "new");
             var writer = new SnapshotFileWriter(snapshot, encoder, piece -> {}, false, bytes -> {});
             assertThrows(IOException.class, () -> writer.run());

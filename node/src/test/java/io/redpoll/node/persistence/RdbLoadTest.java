@@ -292,7 +292,7 @@ class RdbLoadTest {
         var out = new ByteArrayOutputStream();
         try (var rdb = new RdbSnapshotEncoder(
                 keyspace, EvictionPolicy.ALLKEYS_LRU, true, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
-            var cut = keyspace.cut(rdb, () -> rdb.begin("7.2.4", NOW_MS, null, "", List.of()));
+            var cut = keyspace.beginSnapshot(rdb, () -> rdb.begin("7.2.4", NOW_MS, null, "", List.of()));
             assertTrue(cut.run());
             rdb.end();
             var piece = Objects.requireNonNull(rdb.take());
@@ -373,7 +373,7 @@ class RdbLoadTest {
         var out = new ByteArrayOutputStream();
         try (var rdb = new RdbSnapshotEncoder(
                 keyspace, EvictionPolicy.NOEVICTION, false, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
-            var cut = keyspace.cut(rdb, () -> rdb.begin("7.2.4", NOW_MS, null, "", List.of()));
+            var cut = keyspace.beginSnapshot(rdb, () -> rdb.begin("7.2.4", NOW_MS, null, "", List.of()));
             access.begin(0, Access.BEFORE_ALL);
             keyspace.locks().lockAll();
             access.keys().delete(Slice.of("changed"));

@@ -113,12 +113,12 @@ class StreamTimingTest {
             assertDoesNotThrow(() ->
                     unread.write(ReplicaMessage.newBuilder().setHello(hello).build()));
             assertTrue(assertDoesNotThrow(() -> unread.read()).getWelcome().getFull());
-            var hasTurn = new CompletableFuture<Boolean>();
+            var hasPermit = new CompletableFuture<Boolean>();
 
-            connection().execute(() -> hasTurn.complete(assertDoesNotThrow(() -> snapshots.awaitTurn(30_000))));
+            connection().execute(() -> hasPermit.complete(assertDoesNotThrow(() -> snapshots.tryAcquire(30_000))));
 
-            assertTrue(hasTurn.join());
-            snapshots.endTurn();
+            assertTrue(hasPermit.join());
+            snapshots.release();
         } finally {
             channel.shutdownNow();
         }

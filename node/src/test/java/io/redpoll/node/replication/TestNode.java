@@ -147,14 +147,14 @@ public final class TestNode implements AutoCloseable {
                     StoredLibraries.NONE,
                     () -> new Keyspace(keyspaceConfig, slab, clock),
                     Throwable::printStackTrace);
-            var cuts = new SnapshotStarter(keyspace, journal.file());
+            var snapshots = new SnapshotStarter(keyspace, journal.file());
             rewriter = new Rewriter(
                     () -> SnapshotConfig.of(config),
                     keyspaceConfig::policy,
                     "7.2.4",
                     recovery,
                     keyspace,
-                    cuts,
+                    snapshots,
                     clock,
                     MonotonicClock.SYSTEM);
             expirer = dispatch.newExpirer(MonotonicClock.SYSTEM);
@@ -166,7 +166,7 @@ public final class TestNode implements AutoCloseable {
                     "7.2.4",
                     disk,
                     keyspace,
-                    cuts,
+                    snapshots,
                     clock,
                     MonotonicClock.SYSTEM,
                     state,
@@ -189,7 +189,7 @@ public final class TestNode implements AutoCloseable {
                             dispatch.pauses(),
                             dispatch.evictions(),
                             expirer,
-                            cuts,
+                            snapshots,
                             recovery,
                             rewriter,
                             saver,

@@ -224,7 +224,7 @@ class DefragmenterTest {
             fillSparsely(store);
             var saved = new ArrayList<String>();
             TestStore.OfStrings sink = (database, key, value, expiresAtMs, mark) -> saved.add(TestStore.text(value));
-            var snapshot = store.keyspace.cut(sink, () -> {});
+            var snapshot = store.keyspace.beginSnapshot(sink, () -> {});
             var expected = new ArrayList<String>();
             for (int i = 0; i < KEYS; i += 5) {
                 expected.add(longValue(i));

@@ -433,7 +433,7 @@ class FieldExpiryTest {
         expireAt("h", "a", store.nowMs + 10);
         long at = store.nowMs + 10;
         var seen = new TreeMap<String, Long>();
-        var snapshot = store.keyspace.cut(
+        var snapshot = store.keyspace.beginSnapshot(
                 new SnapshotSink() {
                     @Override
                     public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {}

@@ -193,7 +193,7 @@ class KeyspacePropertyTest {
                     return count.get() % recordsAtATime == 0;
                 }
             };
-            var snapshot = store.keyspace.cut(sink, () -> {});
+            var snapshot = store.keyspace.beginSnapshot(sink, () -> {});
             for (int i = 0; i < random.nextInt(300); i++) {
                 step(random, model, store, key(random, keyCount));
             }
@@ -222,7 +222,7 @@ class KeyspacePropertyTest {
                 expected.put(store.database + key, "v" + i);
             }
             var received = new TreeMap<String, String>();
-            var snapshot = store.keyspace.cut(
+            var snapshot = store.keyspace.beginSnapshot(
                     (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) ->
                             assertNull(received.put(database + TestStore.text(key), TestStore.text(value))),
                     () -> {});

@@ -86,13 +86,13 @@ class KeyspaceTest {
     void snapshotAfterASwapSeesTheNewContent() {
         var other = new Keyspace(new KeyspaceConfig(), store.slab, () -> store.nowMs);
         var access = other.access();
-        other.cut((TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {})
+        other.beginSnapshot((TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {})
                 .run();
         access.begin(0, store.nowMs);
         access.strings().set(Slice.of("new"), Slice.of("2"), Strings.NO_EXPIRY);
         store.keyspace.swapWith(other, () -> {});
         var received = new ArrayList<String>();
-        var snapshot = store.keyspace.cut(
+        var snapshot = store.keyspace.beginSnapshot(
                 (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> received.add(TestStore.text(key)),
                 () -> {});
         assertTrue(snapshot.run());
@@ -103,15 +103,15 @@ class KeyspaceTest {
     @Test
     void onlyOneSnapshotAtATime() {
         store.set("a", "1");
-        var snapshot =
-                store.keyspace.cut((TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {});
+        var snapshot = store.keyspace.beginSnapshot(
+                (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {});
         assertThrows(
                 IllegalStateException.class,
-                () -> store.keyspace.cut(
+                () -> store.keyspace.beginSnapshot(
                         (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {}));
         assertTrue(snapshot.run());
         assertTrue(store.keyspace
-                .cut((TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {})
+                .beginSnapshot((TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {})
                 .run());
     }
 
@@ -119,7 +119,7 @@ class KeyspaceTest {
     void flushOfAllDatabasesCancelsASnapshot() {
         store.set("a", "1");
         var received = new AtomicInteger();
-        var snapshot = store.keyspace.cut(
+        var snapshot = store.keyspace.beginSnapshot(
                 (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> received.incrementAndGet(),
                 () -> {});
         store.keyspace.flush(Keyspace.ALL, () -> {});
@@ -134,8 +134,8 @@ class KeyspaceTest {
         for (int i = 0; i < 1_000; i++) {
             store.set("k" + i, "x".repeat(10_000));
         }
-        var snapshot =
-                store.keyspace.cut((TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {});
+        var snapshot = store.keyspace.beginSnapshot(
+                (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {});
 
         store.keyspace.flush(0, () -> {});
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// old append-only file stays until the new one is complete.
 public final class DataReplacement {
     private static final Logger LOG = Logger.getLogger(DataReplacement.class.getName());
-    private static final long TURN_MS = 50;
+    private static final long PERMIT_WAIT_MS = 50;
 
     private final LocalData data;
     private final Keyspace newKeyspace;
@@ -43,7 +43,7 @@ public final class DataReplacement {
     /// @throws IllegalStateException if a library cannot be loaded: nothing was changed
     public boolean run(List<byte[]> libraries, BooleanSupplier isCancelled) throws InterruptedException {
         var replacementOfLibraries = replacementOf(libraries);
-        if (!awaitTurn(isCancelled)) {
+        if (!acquirePermit(isCancelled)) {
             return false;
         }
         end(replace(replacementOfLibraries));
@@ -56,7 +56,7 @@ public final class DataReplacement {
     /// @throws IllegalStateException if the new data cannot be loaded: see [DataReloader#restoreDeletedData()]
     public boolean runAfterDeletion(Loading loading, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        if (!awaitTurn(isCancelled)) {
+        if (!acquirePermit(isCancelled)) {
             return false;
         }
         LOG.info("Not enough memory for old and new data: deleting the old data first. Clients get LOADING meanwhile");
@@ -83,9 +83,9 @@ public final class DataReplacement {
     }
 
     /// Waits until no snapshot is in progress, and keeps others from beginning.
-    private boolean awaitTurn(BooleanSupplier isCancelled) throws InterruptedException {
+    private boolean acquirePermit(BooleanSupplier isCancelled) throws InterruptedException {
         data.rewriter().cancel();
-        while (!data.snapshots().awaitTurn(TURN_MS)) {
+        while (!data.snapshots().tryAcquire(PERMIT_WAIT_MS)) {
             if (isCancelled.getAsBoolean()) {
                 return false;
             }
@@ -114,7 +114,7 @@ public final class DataReplacement {
 
     private void end(@Nullable Rewrite begun) {
         if (begun == null) {
-            data.snapshots().endTurn();
+            data.snapshots().release();
         } else {
             data.rewriter().completeAfterReplacement(begun);
         }

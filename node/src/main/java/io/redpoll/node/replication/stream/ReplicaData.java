@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// Changes this node's data as a [FeedReceiver] decides. Used by the event loop of one [GrpcLink].
 public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     private static final long CONGESTED_NS = 1_000_000;
-    private static final long TURN_MS = 200;
+    private static final long PERMIT_WAIT_MS = 200;
 
     private final LocalData data;
     private final DataLossPolicy dataLoss;
@@ -76,7 +76,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     @Override
     public boolean cutTo(long position) throws IOException, InterruptedException {
         data.rewriter().cancel();
-        while (!data.snapshots().awaitTurn(TURN_MS)) {
+        while (!data.snapshots().tryAcquire(PERMIT_WAIT_MS)) {
             if (isCancelled) {
                 return false;
             }
@@ -88,7 +88,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         } finally {
             data.observers().dataReplaced();
             data.snapshots().endApplying();
-            data.snapshots().endTurn();
+            data.snapshots().release();
         }
     }
 

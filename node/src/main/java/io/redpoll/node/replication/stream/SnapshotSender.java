@@ -15,14 +15,14 @@ import java.util.logging.Logger;
 record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeoutNs) {
     private static final Logger LOG = Logger.getLogger(SnapshotSender.class.getName());
     private static final int BATCH_BYTES = 256 << 10;
-    private static final long TURN_MS = 100;
+    private static final long PERMIT_WAIT_MS = 100;
     private static final long CHECK_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// Returns when the feed is online or has ended.
     ///
     /// @param onBegin run when no other snapshot is in the way
     void run(Runnable onBegin) throws InterruptedException {
-        while (!data.snapshots().awaitTurn(TURN_MS)) {
+        while (!data.snapshots().tryAcquire(PERMIT_WAIT_MS)) {
             if (feed.isOver()) {
                 return;
             }
@@ -36,13 +36,13 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
         } catch (UncheckedIOException e) {
             feed.end("the master has no room for the snapshot");
         } finally {
-            data.snapshots().endTurn();
+            data.snapshots().release();
         }
     }
 
     private void send(RespSnapshotEncoder encoder) {
         long beganNs = data.time().nowNs();
-        var snapshot = data.snapshots().cut(encoder, () -> {
+        var snapshot = data.snapshots().begin(encoder, () -> {
             feed.markSnapshot();
             encoder.libraries(data.recovery().libraries().texts());
         });
