@@ -161,7 +161,7 @@ class HealthTest {
     @Test
     @Needs(PROCESS)
     @Rotates
-    void aNodeThatEndsIsNotReadyAndStaysTheMaster() throws Exception {
+    void nodeThatShutsDownIsNotReadyAndStaysMaster() throws Exception {
         Files.createDirectories(directory.resolve("replica"));
         try (var master = new NodeProcess(directory, "--metrics-port", "" + port, "--shutdown-timeout", "600");
                 var replica = new NodeProcess(directory.resolve("replica"), "--replicaof", "127.0.0.1 " + master.port);

@@ -149,7 +149,7 @@ class MainTest {
     }
 
     @Test
-    void aLogThatWasRotatedIsBegunAnew() throws IOException {
+    void rotatedLogIsReopened() throws IOException {
         try (var node = new NodeProcess(directory, "--logfile", "n.log", "--appendonly", "yes");
                 var peer = new RespClient(node.port)) {
             Files.move(directory.resolve("n.log"), directory.resolve("n.log.1"));

@@ -87,7 +87,7 @@ class MonitoringPortTest {
     }
 
     @Test
-    void metricsOfAClusterTellItsState() throws Exception {
+    void clusterMetricsReportItsState() throws Exception {
         try (var _ = TestServers.start("--metrics-port", "" + port, "--cluster-enabled", "yes")) {
             var metrics = get("/metrics").body();
             assertTrue(metrics.contains("redis_cluster_enabled 1.0\n"), metrics);
@@ -97,7 +97,7 @@ class MonitoringPortTest {
     }
 
     @Test
-    void nothingElseIsThere() throws Exception {
+    void otherPathsAreNotServed() throws Exception {
         try (var _ = TestServers.start("--metrics-port", "" + port)) {
             assertEquals(404, get("/").statusCode());
             assertEquals(404, get("/metrics/x").statusCode());
@@ -133,7 +133,7 @@ class MonitoringPortTest {
     }
 
     @Test
-    void aPortThatIsTakenKeepsNoNodeFromServing() throws Exception {
+    void nodeServesAlthoughTheMetricsPortIsInUse() throws Exception {
         try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
                 var node = TestServers.start("--metrics-port", "" + port);
                 var peer = new RespClient(node.port())) {

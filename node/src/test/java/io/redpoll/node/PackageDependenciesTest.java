@@ -58,7 +58,7 @@ class PackageDependenciesTest {
             .importPackages(ROOT, "io.redpoll.platform.bytes", "io.redpoll.proto.resp");
 
     @Test
-    void aPackageUsesOnlyThoseOfEarlierLines() {
+    void packageUsesOnlyLowerPackages() {
         var lines = lines();
         var violations = new TreeSet<String>();
         for (var user : CLASSES) {
@@ -154,7 +154,7 @@ class PackageDependenciesTest {
     }
 
     @Test
-    void nobodyUsesUnsafe() {
+    void noClassUsesUnsafe() {
         noClasses()
                 .should()
                 .dependOnClassesThat()

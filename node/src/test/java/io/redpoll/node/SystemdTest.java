@@ -56,7 +56,7 @@ class SystemdTest {
     }
 
     @Test
-    void systemdHearsOfTheStartAndOfTheEnd() throws Exception {
+    void systemdIsNotifiedOfStartAndShutdown() throws Exception {
         var socket = directory.resolve("notify").toString();
         listen(socket);
         var node = start(socket);

@@ -77,7 +77,7 @@ class TidyTest {
     }
 
     @Test
-    void everyPackageSaysWhatItIs() {
+    void everyPackageHasADescription() {
         var silent = files(".java")
                 .filter(file -> file.toString().contains("/src/main/java/"))
                 .filter(file -> !contains(file.resolveSibling("package-info.java"), "///"))
@@ -111,7 +111,7 @@ class TidyTest {
     }
 
     @Test
-    void linksLeadSomewhere() {
+    void linkTargetsExist() {
         var broken = new ArrayList<String>();
         files(".md")
                 .forEach(file -> links(file).stream()
@@ -221,7 +221,7 @@ class TidyTest {
     }
 
     @Test
-    void whatIsLeftToDoHasAName() {
+    void everyTodoHasAName() {
         var unowned = Stream.of(".java", ".proto", ".md", ".xml", ".sh", ".py")
                 .flatMap(TidyTest::files)
                 .filter(file -> UNOWNED.matcher(text(file)).find())

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class BitFieldCommandsTest {
     @Test
-    void setTellsTheOldNumberAndIncrementTheNew() {
+    void setReturnsTheOldValueAndIncrbyTheNew() {
         transcript("""
                 > BITFIELD k SET u8 0 255 SET i8 8 -100 GET u8 0 GET i8 8 GET u16 0
                 < [:0, :0, :255, :-100, :65436]
@@ -40,7 +40,7 @@ class BitFieldCommandsTest {
     }
 
     @Test
-    void hashCountsInFields() {
+    void offsetWithHashSignCountsInFields() {
         transcript("""
                 > BITFIELD k SET u8 #0 65 SET u8 #1 66 SET u8 #2 67
                 < [:0, :0, :0]
@@ -52,7 +52,7 @@ class BitFieldCommandsTest {
     }
 
     @Test
-    void overflowHoldsForWhatFollows() {
+    void overflowAppliesToLaterOperations() {
         transcript("""
                 > BITFIELD k SET u8 0 200 INCRBY u8 0 100
                 < [:0, :44]
@@ -86,7 +86,7 @@ class BitFieldCommandsTest {
     }
 
     @Test
-    void nothingIsDoneWhereSomethingIsWrong() {
+    void invalidOperationPreventsAllChanges() {
         transcript("""
                 > BITFIELD k SET u64 0 1
                 < -ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.

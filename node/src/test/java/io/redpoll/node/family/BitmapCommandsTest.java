@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class BitmapCommandsTest {
     @Test
-    void setbitTellsWhatTheBitWas() {
+    void setbitReturnsTheOldBit() {
         transcript("""
                 > SETBIT k 1 1
                 < :0
@@ -119,7 +119,7 @@ class BitmapCommandsTest {
     }
 
     @Test
-    void bitcountRefusesWhatMakesNoSense() {
+    void bitcountRefusesInvalidArguments() {
         transcriptOfOurs("""
                 > BITCOUNT none 1 b
                 < -ERR value is not an integer or out of range
@@ -156,7 +156,7 @@ class BitmapCommandsTest {
     }
 
     @Test
-    void bitposFindsTheFirst() {
+    void bitposFindsTheFirstBit() {
         transcript("""
                 > SET k "\\xff\\xf0\\x00"
                 < +OK
@@ -208,7 +208,7 @@ class BitmapCommandsTest {
     }
 
     @Test
-    void bitposRefusesWhatMakesNoSense() {
+    void bitposRefusesInvalidArguments() {
         transcriptOfOurs("""
                 > BITPOS none 2
                 < -ERR The bit argument must be 1 or 0.
@@ -274,7 +274,7 @@ class BitmapCommandsTest {
     }
 
     @Test
-    void bitopRefusesWhatMakesNoSense() {
+    void bitopRefusesInvalidArguments() {
         transcript("""
                 > BITOP NOT d a b
                 < -ERR BITOP NOT must be called with a single source key.
@@ -322,7 +322,7 @@ class BitmapCommandsTest {
     }
 
     @Test
-    void changesAreTold() {
+    void changesPublishEvents() {
         transcript("""
                 > CONFIG SET notify-keyspace-events EA
                 < +OK

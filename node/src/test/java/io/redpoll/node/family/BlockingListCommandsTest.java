@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BlockingListCommandsTest {
     @Test
-    void whereThereIsAnElementNobodyWaits() {
+    void clientDoesNotBlockIfAnElementExists() {
         transcript("""
                 > RPUSH {k}2 a b c d e f
                 < :6
@@ -38,7 +38,7 @@ class BlockingListCommandsTest {
     }
 
     @Test
-    void whoeverWaitsIsServedBeforeTheNextCommandOfTheWriter() {
+    void blockedClientIsServedBeforeTheWritersNextCommand() {
         transcript("""
                 b> BLPOP {k}1 {k}2 0
                 blocked 1
@@ -75,7 +75,7 @@ class BlockingListCommandsTest {
     }
 
     @Test
-    void whoCameFirstIsServedFirst() {
+    void blockedClientsAreServedInOrder() {
         transcript("""
                 a> BLPOP k 0
                 blocked 1
@@ -166,7 +166,7 @@ class BlockingListCommandsTest {
     }
 
     @Test
-    void inATransactionNobodyWaits() {
+    void commandsDoNotBlockInATransaction() {
         transcript("""
                 > MULTI
                 < +OK
@@ -186,7 +186,7 @@ class BlockingListCommandsTest {
     }
 
     @Test
-    void anotherTypeIsWaitedThrough() {
+    void clientStaysBlockedIfTheKeyGetsAnotherType() {
         transcript("""
                 b> BLPOP k 0
                 blocked 1
@@ -223,7 +223,7 @@ class BlockingListCommandsTest {
     }
 
     @Test
-    void theTimeMayBeOver() {
+    void blockedCommandTimesOut() {
         transcript("""
                 > BLPOP k 0.01
                 < $nil
@@ -253,7 +253,7 @@ class BlockingListCommandsTest {
     }
 
     @Test
-    void requestsBehindAWaitWaitToo() {
+    void requestsAfterABlockedCommandWait() {
         transcript("""
                 b> BLPOP k 0
                 b> PING
@@ -266,7 +266,7 @@ class BlockingListCommandsTest {
     }
 
     @Test
-    void aWaitMayBeEndedByAnother() throws IOException {
+    void anotherClientCanUnblockAClient() throws IOException {
         for (int port : TestServers.ports()) {
             try (var waiting = new RespClient(port);
                     var other = new RespClient(port)) {
@@ -299,7 +299,7 @@ class BlockingListCommandsTest {
     }
 
     @Test
-    void whatWasServedIsInTheFile(@TempDir Path directory) {
+    void servedPopsAreInTheAppendOnlyFile(@TempDir Path directory) {
         String[] directives = {"--dir", directory.toString(), "--appendonly", "yes"};
         try (var node = TestServers.start(directives)) {
             Transcript.transcriptWith(node, """
@@ -337,7 +337,7 @@ class BlockingListCommandsTest {
     }
 
     @Test
-    void someoneWhoHasGoneIsNotServed() {
+    void disconnectedClientIsNotServed() {
         transcript("""
                 b> BLPOP k 0
                 blocked 1

@@ -99,7 +99,7 @@ class ClusterScanCommandsTest {
     }
 
     @Test
-    void aSlotIsEmptiedForGood(@TempDir Path directory) throws IOException {
+    void flushslotDeletesKeysPermanently(@TempDir Path directory) throws IOException {
         var options = new String[] {"--dir", directory.toString(), "--appendonly", "yes"};
         try (var node = cluster(options)) {
             transcriptWith(node, """

@@ -64,7 +64,7 @@ class CommandCommandsTest {
     }
 
     @Test
-    void infoDescribesSubcommandsAndAnswersNilForWhatThereIsNot() {
+    void infoDescribesSubcommandsAndRepliesNilForUnknownOnes() {
         assertEquals(
                 "*3 $-1 *10 $10 config|get :-3 *4 +admin +noscript +loading +stale :0 :0 :0"
                         + " *3 +@admin +@slow +@dangerous *0 *0 *0 $-1",
@@ -122,7 +122,7 @@ class CommandCommandsTest {
                 "COMMAND LIST foo > -ERR syntax error",
                 "CONFIG > -ERR wrong number of arguments for 'config' command",
             })
-    void itAnswersAsRedisDoes(String line, String reply) {
+    void repliesMatchRedis(String line, String reply) {
         assertEquals(reply, asked.reply(line));
     }
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class CompareCommandsTest {
     @Test
-    void digestIsThatOfTheReference() {
+    void digestMatchesTheReference() {
         transcriptOfOurs("""
                 > SET k hello
                 < +OK
@@ -85,7 +85,7 @@ class CompareCommandsTest {
     }
 
     @Test
-    void delexRefusesWhatMakesNoSense() {
+    void delexRefusesInvalidArguments() {
         transcriptOfOurs("""
                 > DELEX k IFEQ
                 < -ERR wrong number of arguments for 'delex' command
@@ -133,7 +133,7 @@ class CompareCommandsTest {
     }
 
     @Test
-    void lcsRefusesWhatMakesNoSense() {
+    void lcsRefusesInvalidArguments() {
         transcript("""
                 > LCS a{t} b{t} LEN IDX
                 < -ERR If you want both the length and indexes, please just use IDX.
@@ -191,7 +191,7 @@ class CompareCommandsTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     @Needs(REAL_SERVER)
-    void lcsOfRandomStringsIsThatOfRedis(long seed) throws IOException {
+    void lcsOfRandomStringsMatchesRedis(long seed) throws IOException {
         var random = new SplittableRandom(Seed.of(seed));
         try (var ours = new RespClient(TestServers.nodePort());
                 var redis = new RespClient(TestServers.redisPort())) {

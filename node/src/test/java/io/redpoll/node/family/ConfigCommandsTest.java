@@ -39,7 +39,7 @@ class ConfigCommandsTest {
                 "CONFIG REWRITE > -ERR The server is running without a config file",
                 "CONFIG RESETSTAT x > -ERR wrong number of arguments for 'config|resetstat' command",
             })
-    void itAnswersAsRedisDoes(String line, String reply) {
+    void repliesMatchRedis(String line, String reply) {
         assertEquals(reply, asked.reply(line));
     }
 
@@ -49,7 +49,7 @@ class ConfigCommandsTest {
     }
 
     @Test
-    void whatIsSetIsShown() {
+    void getReturnsTheValueThatWasSet() {
         asked.reply("CONFIG SET maxmemory 2kb notify-keyspace-events KEA");
         assertEquals("*2 $9 maxmemory $4 2048", asked.reply("CONFIG GET maxmemory"));
         assertEquals("*2 $22 notify-keyspace-events $3 AKE", asked.reply("CONFIG GET notify-keyspace-events"));

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class ExpiryCommandsTest {
     @Test
-    void aKeyWhoseTimeIsOverIsMissing() {
+    void expiredKeyIsMissing() {
         transcript("""
                 > SET k a PX 15
                 < +OK
@@ -61,7 +61,7 @@ class ExpiryCommandsTest {
     }
 
     @Test
-    void aTimeThatIsOverDeletes() {
+    void expiryInThePastDeletes() {
         transcript("""
                 > SET k a
                 < +OK

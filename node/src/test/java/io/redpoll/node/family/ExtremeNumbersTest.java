@@ -185,7 +185,7 @@ class ExtremeNumbersTest {
 
     @Test
     @Needs(REAL_SERVER)
-    void repliesAreThoseOfRedis() throws IOException {
+    void repliesMatchRedis() throws IOException {
         try (var ours = new RespClient(TestServers.nodePort());
                 var redis = new RespClient(TestServers.redisPort())) {
             ours.ask("FLUSHALL");

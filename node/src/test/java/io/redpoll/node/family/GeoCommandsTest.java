@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class GeoCommandsTest {
     @Test
-    void placesAreMembersOfASortedSet() {
+    void positionsAreMembersOfASortedSet() {
         transcript("""
                 > GEOADD Sicily 13.361389 38.115556 Palermo 15.087269 37.502669 Catania
                 < :2
@@ -40,7 +40,7 @@ class GeoCommandsTest {
     }
 
     @Test
-    void geoposTellsWhere() {
+    void geoposReturnsCoordinates() {
         transcript("""
                 > GEOADD Sicily 13.361389 38.115556 Palermo 15.087269 37.502669 Catania
                 < :2

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.RepetitionInfo;
 @Needs(TIME)
 class GeoModelTest {
     @RepeatedTest(10)
-    void searchesFindWhatIsNear(RepetitionInfo repetition) {
+    void searchesFindNearbyMembers(RepetitionInfo repetition) {
         try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(250);
         }

@@ -113,7 +113,7 @@ class GeoSearchCommandsTest {
     }
 
     @Test
-    void georadiusSaysTheSameInOldWords() {
+    void georadiusMatchesGeosearch() {
         transcript("""
                 > GEOADD Sicily 13.361389 38.115556 Palermo 15.087269 37.502669 Catania
                 < :2

@@ -131,7 +131,7 @@ class HashCommandsTest {
     }
 
     @Test
-    void hsetnxKeepsWhatIsThere() {
+    void hsetnxKeepsAnExistingField() {
         transcript("""
                 > HSETNX h a 1
                 < :1
@@ -173,7 +173,7 @@ class HashCommandsTest {
     }
 
     @Test
-    void fieldsChosenByChance() {
+    void hrandfieldReturnsRandomFields() {
         transcript("""
                 > HSET h a 1
                 < :1
@@ -199,7 +199,7 @@ class HashCommandsTest {
     }
 
     @Test
-    void hscanShowsWhatMatches() {
+    void hscanReturnsMatchingFields() {
         transcript("""
                 > HSET h a1 x b1 y
                 < :2
@@ -219,7 +219,7 @@ class HashCommandsTest {
     }
 
     @Test
-    void anIncrementThatIsNoneIsToldBeforeAWrongType() {
+    void invalidIncrementIsReportedBeforeAWrongType() {
         transcript("""
                 > SET k v
                 < +OK

@@ -73,7 +73,7 @@ class HashExpiryCommandsTest {
     }
 
     @Test
-    void aConditionIsAskedOfEachField() {
+    void conditionIsCheckedForEachField() {
         transcriptOfOurs("""
                 > HSET h none 1 soon 2 late 3
                 < :3
@@ -99,7 +99,7 @@ class HashExpiryCommandsTest {
     }
 
     @Test
-    void aTimeThatIsOverDeletes() {
+    void expiryInThePastDeletes() {
         transcriptOfOurs("""
                 > HSET h a 1 b 2 c 3 d 4
                 < :4
@@ -131,7 +131,7 @@ class HashExpiryCommandsTest {
     }
 
     @Test
-    void aFieldWhoseTimeIsOverIsMissing() {
+    void expiredFieldIsMissing() {
         transcriptOfOurs("""
                 > HSET h a 1 b 2
                 < :2
@@ -156,7 +156,7 @@ class HashExpiryCommandsTest {
     }
 
     @Test
-    void whatChangesAValueKeepsTheTimeAndWhatSetsItEndsIt() {
+    void changingAFieldKeepsItsExpiryAndSettingItRemovesIt() {
         transcriptOfOurs("""
                 > HSET h a 1 b 2 c 3 d 4
                 < :4
@@ -348,7 +348,7 @@ class HashExpiryCommandsTest {
     }
 
     @Test
-    void aTimeIsNotNegativeAndHasAnEnd() {
+    void negativeOrTooLateExpiryIsRefused() {
         transcriptOfOurs("""
                 > HSET h a 1
                 < :1
@@ -380,7 +380,7 @@ class HashExpiryCommandsTest {
     }
 
     @Test
-    void whatHappensToFieldsIsTold() {
+    void fieldChangesPublishEvents() {
         transcriptOfOurs("""
                 > CONFIG SET notify-keyspace-events EA
                 < +OK
@@ -432,7 +432,7 @@ class HashExpiryCommandsTest {
     }
 
     @Test
-    void infoCountsHashesWhoseFieldsExpireAndFieldsThatDid() {
+    void infoCountsHashesWithExpiriesAndExpiredFields() {
         transcriptOfOurs("""
                 > CONFIG RESETSTAT
                 < +OK

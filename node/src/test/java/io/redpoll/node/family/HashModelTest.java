@@ -24,7 +24,7 @@ class HashModelTest {
     private static final String LONG = "v".repeat(70);
 
     @RepeatedTest(12)
-    void commandsDoWhatTheyDoToAMap(RepetitionInfo repetition) {
+    void commandsMatchAMapModel(RepetitionInfo repetition) {
         try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(400);
         }

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class HyperLogLogCommandsTest {
     @Test
-    void pfaddTellsWhetherTheEstimateMayHaveChanged() {
+    void pfaddReportsWhetherTheEstimateMayHaveChanged() {
         transcript("""
                 > PFADD k
                 < :1
@@ -51,7 +51,7 @@ class HyperLogLogCommandsTest {
     }
 
     @Test
-    void pfcountOfSeveralIsOfTheUnion() {
+    void pfcountOfSeveralKeysCountsTheUnion() {
         transcript("""
                 > PFADD a{t} 1 2 3
                 < :1
@@ -241,7 +241,7 @@ class HyperLogLogCommandsTest {
     }
 
     @Test
-    void changesAreTold() {
+    void changesPublishEvents() {
         transcript("""
                 > CONFIG SET notify-keyspace-events EA
                 < +OK
@@ -267,7 +267,7 @@ class HyperLogLogCommandsTest {
     @ValueSource(longs = {1, 2, 3})
     @Needs(REAL_SERVER)
     @Rotates
-    void bytesAreThoseOfRedis(long seed) throws IOException {
+    void bytesMatchRedis(long seed) throws IOException {
         var random = new SplittableRandom(Seed.of(seed));
         try (var ours = new RespClient(TestServers.nodePort());
                 var redis = new RespClient(TestServers.redisPort())) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.RepetitionInfo;
 @Rotates
 class HyperLogLogModelTest {
     @RepeatedTest(5)
-    void commandsCountWhatASetCounts(RepetitionInfo repetition) {
+    void countsMatchASetModel(RepetitionInfo repetition) {
         try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(100);
         }

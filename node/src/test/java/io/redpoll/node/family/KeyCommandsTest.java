@@ -39,7 +39,7 @@ class KeyCommandsTest {
     }
 
     @Test
-    void renameTakesValueAndExpiryAlong() {
+    void renameKeepsValueAndExpiry() {
         transcript("""
                 > SET a 1 EX 100
                 < +OK
@@ -63,7 +63,7 @@ class KeyCommandsTest {
     }
 
     @Test
-    void renamenxKeepsWhatIsThere() {
+    void renamenxKeepsAnExistingKey() {
         transcript("""
                 > MSET a 1 b 2
                 < +OK
@@ -81,7 +81,7 @@ class KeyCommandsTest {
     }
 
     @Test
-    void copiesAreValuesOfTheirOwn() {
+    void copiesAreIndependent() {
         transcript("""
                 > SET s v
                 < +OK

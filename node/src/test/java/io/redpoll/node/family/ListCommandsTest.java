@@ -114,7 +114,7 @@ class ListCommandsTest {
     }
 
     @Test
-    void linsertFindsItsPlace() {
+    void linsertFindsThePivot() {
         transcript("""
                 > RPUSH l a b c b
                 < :4
@@ -295,7 +295,7 @@ class ListCommandsTest {
     }
 
     @Test
-    void lmpopTakesFromTheFirstThatHasAny() {
+    void lmpopPopsFromTheFirstNonEmptyList() {
         transcript("""
                 > RPUSH {k}2 a b c
                 < :3

@@ -19,7 +19,7 @@ class ListModelTest {
 
     @RepeatedTest(12)
     @Needs(TIME)
-    void commandsDoWhatTheyDoToAList(RepetitionInfo repetition) {
+    void commandsMatchAListModel(RepetitionInfo repetition) {
         try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(400);
         }

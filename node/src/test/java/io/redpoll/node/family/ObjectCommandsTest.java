@@ -118,7 +118,7 @@ class ObjectCommandsTest {
     }
 
     @Test
-    void whatIsMeasuredFollowsFromThePolicy() {
+    void policyDecidesBetweenIdleTimeAndFrequency() {
         transcript("""
                 > SET k v
                 < +OK

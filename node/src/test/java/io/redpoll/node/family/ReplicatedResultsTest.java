@@ -30,7 +30,7 @@ class ReplicatedResultsTest {
         "stream-idmp-maxsize 1, XADD s IDMP p i * f v, XINFO STREAM s",
         "stream-idmp-maxsize 1, XCFGSET s IDMP-DURATION 5, XINFO STREAM s"
     })
-    void replicaShowsTheSame(String setting, String write, String read) throws IOException {
+    void replicaHasTheSameResults(String setting, String write, String read) throws IOException {
         try (var master = TestServers.start();
                 var replica = TestServers.start();
                 var writer = new RespClient(master.port());

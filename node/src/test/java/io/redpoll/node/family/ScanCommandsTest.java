@@ -56,7 +56,7 @@ class ScanCommandsTest {
     }
 
     @Test
-    void scanRefusesWhatMakesNoSense() {
+    void scanRefusesInvalidArguments() {
         transcript("""
                 > SCAN x
                 < -ERR invalid cursor

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class SetCommandsTest {
     @Test
-    void membersAreThereOnce() {
+    void membersAreUnique() {
         transcript("""
                 > SADD s a b a
                 < :2
@@ -116,7 +116,7 @@ class SetCommandsTest {
     }
 
     @Test
-    void membersChosenByChance() {
+    void randomMembersAreChosen() {
         transcript("""
                 > SADD s a
                 < :1
@@ -214,7 +214,7 @@ class SetCommandsTest {
     }
 
     @Test
-    void sscanShowsWhatMatches() {
+    void sscanReturnsMatchingMembers() {
         transcript("""
                 > SADD s a1 b1
                 < :2
@@ -230,7 +230,7 @@ class SetCommandsTest {
     }
 
     @Test
-    void whereThereIsNoKeyTheRestOfTheCallDoesNotMatter() {
+    void otherArgumentsAreIgnoredIfTheKeyIsMissing() {
         transcript("""
                 > SET k v
                 < +OK

@@ -22,7 +22,7 @@ class SetModelTest {
     private static final String LONG = "m".repeat(70);
 
     @RepeatedTest(12)
-    void commandsDoWhatTheyDoToASet(RepetitionInfo repetition) {
+    void commandsMatchASetModel(RepetitionInfo repetition) {
         try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(400);
         }

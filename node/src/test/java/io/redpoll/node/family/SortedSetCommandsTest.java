@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class SortedSetCommandsTest {
     @Test
-    void zaddTellsHowManyAreNew() {
+    void zaddCountsNewMembers() {
         transcript("""
                 > ZADD k 1 a 2 b
                 < :2
@@ -231,7 +231,7 @@ class SortedSetCommandsTest {
     }
 
     @Test
-    void encodingsHaveRedissNames() {
+    void encodingNamesMatchRedis() {
         transcript("""
                 > ZADD k 1 a
                 < :1
@@ -260,7 +260,7 @@ class SortedSetCommandsTest {
     }
 
     @Test
-    void aLimitWithoutEndMayStandWithRanks() {
+    void unboundedLimitIsAllowedWithRanks() {
         transcript("""
                 > ZADD z 1 a 2 b 3 c
                 < :3

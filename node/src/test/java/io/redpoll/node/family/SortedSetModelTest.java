@@ -27,7 +27,7 @@ class SortedSetModelTest {
 
     @RepeatedTest(12)
     @Needs(TIME)
-    void commandsDoWhatTheyDoToAnOrderedMap(RepetitionInfo repetition) {
+    void commandsMatchAnOrderedMapModel(RepetitionInfo repetition) {
         try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(400);
         }

@@ -68,7 +68,7 @@ class SortedSetPopCommandsTest {
     }
 
     @Test
-    void zmpopTakesFromTheFirstThatHasAny() {
+    void zmpopPopsFromTheFirstNonEmptySet() {
         transcript("""
                 > ZADD k2 1 a 2 b 3.5 c
                 < :3
@@ -150,7 +150,7 @@ class SortedSetPopCommandsTest {
     }
 
     @Test
-    void blockingPopsDoNotWaitForWhatIsThere() {
+    void blockingPopsDoNotBlockIfAMemberExists() {
         transcript("""
                 > ZADD k 1 a 2 b 3 c 4 d
                 < :4

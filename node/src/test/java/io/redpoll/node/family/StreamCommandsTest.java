@@ -47,7 +47,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void whatIsWrongWithAnEntryIsSaid() {
+    void invalidEntriesAreRefused() {
         transcript("""
                 > XADD s 0-0 a b
                 < -ERR The ID specified in XADD must be greater than 0-0
@@ -197,7 +197,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void streamsAreCut() {
+    void streamsAreTrimmed() {
         transcript("""
                 > XADD s 1-1 a 1
                 < $1-1
@@ -251,7 +251,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void wholeChunksGoWhereACutIsApproximate() {
+    void approximateTrimRemovesWholeChunks() {
         transcript("""
                 > CONFIG SET stream-node-max-entries 2
                 < +OK
@@ -283,7 +283,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void whatAStreamKnowsIsSet() {
+    void xsetidSetsStreamMetadata() {
         transcript("""
                 > XADD s 1-1 a 1
                 < $1-1
@@ -361,7 +361,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void referencesGoAlongWhereWanted() {
+    void referencesAreDeletedOnRequest() {
         transcriptOfOurs("""
                 > XADD s 1 a 1
                 < $1-0

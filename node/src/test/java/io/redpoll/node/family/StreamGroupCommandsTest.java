@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class StreamGroupCommandsTest {
     @Test
-    void groupsComeAndGo() {
+    void groupsAreCreatedAndDestroyed() {
         transcript("""
                 > XGROUP CREATE none g $
                 < -ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.
@@ -83,7 +83,7 @@ class StreamGroupCommandsTest {
     }
 
     @Test
-    void whatIsWrongWithAGroupIsSaid() {
+    void invalidGroupArgumentsAreRefused() {
         transcript("""
                 > XADD s 1 a 1
                 < $1-0
@@ -259,7 +259,7 @@ class StreamGroupCommandsTest {
     }
 
     @Test
-    void entriesAreClaimedInTurn() {
+    void xautoclaimClaimsEntriesInOrder() {
         transcript("""
                 > XADD s 1 a 1
                 < $1-0
@@ -328,7 +328,7 @@ class StreamGroupCommandsTest {
     }
 
     @Test
-    void whatIsKnownIsShown() {
+    void xinfoShowsTheMetadata() {
         transcript("""
                 > XADD s 1 a 1
                 < $1-0
@@ -384,7 +384,7 @@ class StreamGroupCommandsTest {
     }
 
     @Test
-    void whoWaitsForAGroupIsToldThatItIsGone() {
+    void blockedReaderGetsAnErrorIfItsGroupIsDeleted() {
         transcriptOfOurs("""
                 > XGROUP CREATE s g $ MKSTREAM
                 < +OK
@@ -425,7 +425,7 @@ class StreamGroupCommandsTest {
     }
 
     @Test
-    void oneOfThoseWhoWaitGetsAnEntry() {
+    void oneBlockedConsumerGetsEachEntry() {
         transcript("""
                 > XGROUP CREATE s g $ MKSTREAM
                 < +OK
@@ -455,7 +455,7 @@ class StreamGroupCommandsTest {
     }
 
     @Test
-    void whatWasReadIsAcknowledgedAndDeletedAtOnce() {
+    void xackdelAcknowledgesAndDeletes() {
         transcriptOfOurs("""
                 > XADD s 1 a 1
                 < $1-0
@@ -512,7 +512,7 @@ class StreamGroupCommandsTest {
 
     /// As in Redis 7.2 and later.
     @Test
-    void aConsumerThatFindsNothingIsThereAllTheSame() {
+    void consumerIsCreatedAlthoughItReadsNothing() {
         transcriptOfOurs("""
                 > XGROUP CREATE s g 0 MKSTREAM
                 < +OK

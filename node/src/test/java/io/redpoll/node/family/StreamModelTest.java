@@ -17,7 +17,7 @@ import org.junit.jupiter.api.RepetitionInfo;
 @Needs(TIME)
 class StreamModelTest {
     @RepeatedTest(12)
-    void commandsDoWhatTheyDoToAnOrderedMap(RepetitionInfo repetition) {
+    void commandsMatchAnOrderedMapModel(RepetitionInfo repetition) {
         try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(400);
         }

@@ -80,7 +80,7 @@ class StreamProducerCommandsTest {
     }
 
     @Test
-    void whatIsWrongIsSaid() {
+    void invalidArgumentsAreRefused() {
         transcriptOfOurs("""
                 > XADD s IDMP p a 1-1 f v
                 < -ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs

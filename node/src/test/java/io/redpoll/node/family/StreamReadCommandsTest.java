@@ -24,7 +24,7 @@ class StreamReadCommandsTest {
     }
 
     @Test
-    void whatIsBehindAnIdIsRead() {
+    void entriesAfterAnIdAreRead() {
         transcript("""
                 > XADD s 1-1 a 1
                 < $1-1
@@ -58,7 +58,7 @@ class StreamReadCommandsTest {
     }
 
     @Test
-    void whatIsWrongWithAReadIsSaid() {
+    void invalidReadArgumentsAreRefused() {
         transcript("""
                 > XADD s 1-1 a 1
                 < $1-1

@@ -17,7 +17,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void getTellsWhatSetStored() {
+    void getReturnsTheStoredValue() {
         transcript("""
             > GET k
             < $nil
@@ -114,7 +114,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void setRefusesWhatMakesNoSense() {
+    void setRefusesInvalidArguments() {
         transcript("""
             > SET k
             < -ERR wrong number of arguments for 'set' command
@@ -488,7 +488,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void setWithComparisonRefusesWhatMakesNoSense() {
+    void setWithComparisonRefusesInvalidArguments() {
         transcriptOfOurs("""
                 > SET k a IFEQ
                 < -ERR syntax error
@@ -546,7 +546,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void msetexRefusesWhatMakesNoSense() {
+    void msetexRefusesInvalidArguments() {
         transcriptOfOurs("""
                 > MSETEX
                 < -ERR wrong number of arguments for 'msetex' command
@@ -588,7 +588,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void aWrongTimeIsToldLast() {
+    void invalidExpiryIsReportedLast() {
         transcript("""
                 > SET k v EX -1 FOO
                 < -ERR syntax error

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// of bits.
 class StringModelTest {
     @RepeatedTest(12)
-    void commandsDoWhatTheyDoToBytes(RepetitionInfo repetition) {
+    void commandsMatchAByteArrayModel(RepetitionInfo repetition) {
         try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(500);
         }

@@ -65,7 +65,7 @@ class CommandStatsTest {
     }
 
     @Test
-    void whatAScriptMayNotRunCountsAsRejected() {
+    void commandForbiddenInAScriptCountsAsRejected() {
         transcript("""
                 > CONFIG RESETSTAT
                 < +OK
@@ -112,7 +112,7 @@ class CommandStatsTest {
     }
 
     @Test
-    void aCommandThatWaitedInVainCountsAsFailed() {
+    void unservedBlockedCommandCountsAsFailed() {
         transcript("""
                 > XGROUP CREATE s g $ MKSTREAM
                 < +OK
@@ -128,7 +128,7 @@ class CommandStatsTest {
     }
 
     @Test
-    void commandstatsAreToldOnlyWhereAskedFor() {
+    void commandstatsAreShownOnlyOnRequest() {
         transcript("""
                 > INFO cpu all
                 < $…used_cpu_user:…cmdstat_info:…

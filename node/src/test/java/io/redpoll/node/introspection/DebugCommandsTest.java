@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class DebugCommandsTest {
     @Test
-    void nobodyMayByDefault() {
+    void debugIsDisabledByDefault() {
         transcript("""
                 > DEBUG SLEEP 0
                 < -ERR DEBUG command not allowed. If the enable-debug-command option is set to "local", you can run it from a local connection, otherwise you need to set this option in the configuration file, and then restart the server.
@@ -26,7 +26,7 @@ class DebugCommandsTest {
     }
 
     @Test
-    void whatRedisAnswersToTests() {
+    void subcommandsForTestsReplyLikeRedis() {
         try (var node = TestServers.start("--enable-debug-command", "local")) {
             transcriptWith(node, """
                 > DEBUG SLEEP 0.001

@@ -64,7 +64,7 @@ class HotKeysCommandsTest {
     }
 
     @Test
-    void whatMakesNoSenseIsRefused() throws IOException {
+    void invalidArgumentsAreRefused() throws IOException {
         try (var node = TestServers.start()) {
             transcriptWith(node, """
                     > HOTKEYS START

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class LatencyCommandsTest {
     @Test
-    void withoutEventsThereIsNothingToTell() {
+    void reportsAreEmptyWithoutEvents() {
         transcript("""
                 > LATENCY RESET
                 < :…
@@ -31,7 +31,7 @@ class LatencyCommandsTest {
     }
 
     @Test
-    void eventsAboveTheThresholdAreNoted() throws IOException {
+    void eventsAboveTheThresholdAreRecorded() throws IOException {
         try (var node = TestServers.start("--enable-debug-command", "yes", "--latency-monitor-threshold", "10");
                 var peer = new RespClient(node.port())) {
             peer.ask("DEBUG SLEEP 0.02");
@@ -48,7 +48,7 @@ class LatencyCommandsTest {
     }
 
     @Test
-    void histogramsAreOfCommandsThatRan() {
+    void onlyExecutedCommandsHaveHistograms() {
         transcript("""
                 > CONFIG RESETSTAT
                 < +OK
@@ -82,7 +82,7 @@ class LatencyCommandsTest {
     }
 
     @Test
-    void percentilesAreThoseThatAreAskedFor() {
+    void configuredPercentilesAreShown() {
         transcript("""
                 > CONFIG RESETSTAT
                 < +OK
@@ -100,7 +100,7 @@ class LatencyCommandsTest {
     }
 
     @Test
-    void theDoctorSaysWhereToBegin() {
+    void latencyDoctorGivesAdvice() {
         transcriptOfOurs("""
                 > LATENCY DOCTOR
                 < $Latency events are not recorded.…

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class MemoryCommandsTest {
     @Test
-    void usageIsOfKeysThatAreThere() {
+    void usageIsReportedOnlyForExistingKeys() {
         transcript("""
                 > MEMORY USAGE k
                 < $nil
@@ -45,7 +45,7 @@ class MemoryCommandsTest {
     }
 
     @Test
-    void usageCountsWhatTheAllocatorGave() {
+    void usageCountsAllocatedBytes() {
         transcriptOfOurs("""
                 > SET 0123456789abcdef 0123456789abcdef
                 < +OK
@@ -75,7 +75,7 @@ class MemoryCommandsTest {
     }
 
     @Test
-    void statsHaveRedissNames() {
+    void statsNamesMatchRedis() {
         transcript("""
                 > SET k v
                 < +OK
@@ -85,7 +85,7 @@ class MemoryCommandsTest {
     }
 
     @Test
-    void whatTheBackgroundGaveBackIsCounted() throws IOException {
+    void memoryFreedInTheBackgroundIsCounted() throws IOException {
         try (var peer = new RespClient(TestServers.nodePort())) {
             peer.ask("DEL k");
             Await.until("what others left", () -> has(peer, "lazyfree_pending_objects:0"));

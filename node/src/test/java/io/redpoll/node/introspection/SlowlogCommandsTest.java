@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class SlowlogCommandsTest {
     @Test
-    void everythingIsNotedWhereTheLimitIsZero() {
+    void everyCommandIsLoggedIfTheThresholdIsZero() {
         transcript("""
                 > CLIENT SETNAME somebody
                 < +OK
@@ -47,7 +47,7 @@ class SlowlogCommandsTest {
     }
 
     @Test
-    void whatTheLogIsAskedForMustMakeSense() {
+    void invalidArgumentsAreRefused() {
         transcript("""
                 > SLOWLOG GET -2
                 < -ERR count should be greater than or equal to -1
@@ -65,7 +65,7 @@ class SlowlogCommandsTest {
     }
 
     @Test
-    void manyArgumentsAndLongOnesAreCut() {
+    void manyOrLongArgumentsAreTruncated() {
         var many = IntStream.range(0, 40).mapToObj(i -> "k" + i).collect(Collectors.joining(" "));
         var kept = IntStream.range(0, 30).mapToObj(i -> "$k" + i).collect(Collectors.joining(", "));
         transcript("""
@@ -87,7 +87,7 @@ class SlowlogCommandsTest {
     }
 
     @Test
-    void transactionsAreNotedByTheirCommandsAndSecretsAreLeftOut() {
+    void commandsOfTransactionsAreLoggedWithoutSecrets() {
         transcript("""
                 > CONFIG SET slowlog-log-slower-than 0
                 < +OK
@@ -151,7 +151,7 @@ class SlowlogCommandsTest {
     }
 
     @Test
-    void commandsThatTakeLongAreNotedAlsoInAPipeline() throws IOException {
+    void slowCommandsAreLoggedInAPipeline() throws IOException {
         try (var node = TestServers.start("--enable-debug-command", "yes", "--slowlog-log-slower-than", "50000");
                 var peer = new RespClient(node.port())) {
             peer.send("GET a");

@@ -30,14 +30,14 @@ class CountersTest {
     }
 
     @Test
-    void longErrorCodeIsCut() {
+    void longErrorCodeIsTruncated() {
         counters.error("E".repeat(1_000_000));
         counters.error("E".repeat(1_000_001));
         assertEquals(2, errorsOf("E".repeat(64)));
     }
 
     @Test
-    void errorCodeIsNotCutInsideACharacter() {
+    void errorCodeIsNotTruncatedInsideACharacter() {
         var start = "E".repeat(63) + Character.toString(0x1F600);
         counters.error(start + "more");
         assertEquals(1, errorsOf(start));

@@ -45,7 +45,7 @@ class HotKeysTest {
     }
 
     @Test
-    void theHotOnesAreFoundAmongAMillion() {
+    void hotKeysAreFoundAmongAMillion() {
         var search = new HotKeys(BY_BOTH, 0);
         var random = new Random(1);
         var cold = new Slice[] {new Slice()};
@@ -70,7 +70,7 @@ class HotKeysTest {
     }
 
     @Test
-    void severalKeysShareWhatACommandCosts() {
+    void keysShareTheCostOfTheirCommand() {
         var search = new HotKeys(BY_BOTH, 0);
         search.ran(900, 300, List.of(key(1), key(2), key(1), key(9))::get, 3);
         assertEquals(List.of("key:1 600", "key:2 300"), ranked(search.found().byTime()));
@@ -91,7 +91,7 @@ class HotKeysTest {
     }
 
     @Test
-    void oneOfAsManyCommandsAsTheRatioSaysIsLookedAt() {
+    void commandsAreSampledAtTheGivenRatio() {
         var search = new HotKeys(new Search(true, false, 10, 0, 10, null), 0);
         for (int i = 0; i < 10_000; i++) {
             search.ran(1, 0, List.of(key(1))::get, 1);
@@ -105,7 +105,7 @@ class HotKeysTest {
     }
 
     @Test
-    void itEndsWhenItsTimeIsUp() {
+    void searchEndsAfterItsDuration() {
         var search = new HotKeys(new Search(true, false, 10, 2, 1, null), 0);
         long now = System.nanoTime();
         assertTrue(search.isRunning(now));

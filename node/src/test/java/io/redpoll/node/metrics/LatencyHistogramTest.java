@@ -24,7 +24,7 @@ class LatencyHistogramTest {
     }
 
     @Test
-    void whatIsOutOfRangeCountsAtTheEdge() {
+    void valuesOutOfRangeAreClamped() {
         var histogram = new LatencyHistogram();
         histogram.add(0, 1);
         histogram.add(Long.MAX_VALUE, 1);
@@ -46,7 +46,7 @@ class LatencyHistogramTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void percentilesAreWithinAHundredthOfTheTruth(long round) {
+    void percentilesAreAccurateToOnePercent(long round) {
         var random = new SplittableRandom(Seed.of(round));
         var histogram = new LatencyHistogram();
         var other = new LatencyHistogram();

@@ -16,20 +16,20 @@ class RateTest {
     }
 
     @Test
-    void oneSampleTellsNothing() {
+    void oneSampleGivesNoRate() {
         sample(1_000_000);
         assertEquals(0, rate.perSecond());
     }
 
     @Test
-    void twoSamplesTellTheirDifference() {
+    void twoSamplesGiveTheirDifference() {
         sample(1_000);
         sample(1_050);
         assertEquals(500, rate.perSecond());
     }
 
     @Test
-    void whatIsLongAgoDoesNotCount() {
+    void oldSamplesDoNotCount() {
         sample(0);
         sample(1_000_000);
         for (int i = 0; i < 16; i++) {
@@ -39,7 +39,7 @@ class RateTest {
     }
 
     @Test
-    void samplesOfAnIdleTimeDoNotStayForSixteenMore() {
+    void samplesOfAnIdlePeriodExpireEarly() {
         sample(0);
         sample(1_000);
         nowNs += 10 * SAMPLE_NS;
@@ -50,7 +50,7 @@ class RateTest {
     }
 
     @Test
-    void aCountThatBeginsAnewIsNoNegativeRate() {
+    void counterResetGivesNoNegativeRate() {
         sample(1_000);
         sample(0);
         assertEquals(0, rate.perSecond());

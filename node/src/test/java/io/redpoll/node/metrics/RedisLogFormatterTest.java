@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RedisLogFormatterTest {
     @ParameterizedTest
     @CsvSource({"WARNING,#", "SEVERE,#", "INFO,*", "FINE,-", "FINEST,."})
-    void aLineIsAsRedisWritesIt(String level, String sign) {
+    void lineFormatMatchesRedis(String level, String sign) {
         var entry = new LogRecord(Level.parse(level), "Ready to accept connections {0}");
         entry.setParameters(new Object[] {"tcp"});
         var line = lines(RedisLogFormatter.Format.LEGACY, RedisLogFormatter.TimestampFormat.LEGACY)
@@ -36,7 +36,7 @@ class RedisLogFormatterTest {
                 "LOGFMT; pid=PID role=primary timestamp=\"1700000000123\" level=notice message=\"a \\\"b\\\"\\nc\"",
                 "JSON; {\"pid\":PID,\"role\":\"primary\",\"timestamp\":\"1700000000123\",\"level\":\"notice\",\"message\":\"a \\\"b\\\"\\nc\"}"
             })
-    void theFieldsOfALineAreAsValkeyNamesThem(RedisLogFormatter.Format format, String expected) {
+    void fieldNamesMatchValkey(RedisLogFormatter.Format format, String expected) {
         var entry = new LogRecord(Level.INFO, "a \"b\"\nc");
         entry.setInstant(Instant.ofEpochMilli(1_700_000_000_123L));
         assertEquals(

@@ -115,7 +115,7 @@ class AofUpgradeTest {
     }
 
     @Test
-    void itMayBeginWithASnapshotAndEndInTheMiddleOfACommand() throws IOException {
+    void oldFileMayBeginWithASnapshotAndEndInsideACommand() throws IOException {
         try (var node = node("no");
                 var peer = new RespClient(node.port())) {
             peer.ask("SET old value");
@@ -197,7 +197,7 @@ class AofUpgradeTest {
     }
 
     @Test
-    void anUnknownCommandIsNamedWithItsPlace() throws IOException {
+    void unknownCommandIsReportedWithItsPosition() throws IOException {
         var before = RespCommands.encode("SELECT 0", "SET a 1");
         var file = new ByteArrayOutputStream();
         file.write(before);

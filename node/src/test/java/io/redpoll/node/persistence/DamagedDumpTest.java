@@ -141,7 +141,7 @@ class DamagedDumpTest {
     }
 
     @Test
-    void bytesByChanceAreRefusedOrUsable() {
+    void randomBytesAreRefusedOrUsable() {
         var random = new SplittableRandom(Seed.get());
         var payloads = new ArrayList<byte[]>();
         for (int i = 0; i < RANDOM_PAYLOADS; i++) {

@@ -225,7 +225,7 @@ class ExpandingDumpTest {
     }
 
     @Test
-    void whatExpiredBeforeItCameReplacesAndIsJournalled() {
+    void alreadyExpiredPayloadReplacesTheKeyAndIsJournalled() {
         try (var node = new ModelNode()) {
             node.ask("SET", "k", "v");
             var string = payload(hex("00 01 61"));

@@ -76,7 +76,7 @@ class FullDiskTest {
 
     @Test
     @Rotates
-    void aFileThatCannotBeSavedIsTheOldOneAndWritesAreRefused(@TempDir Path logs) throws IOException {
+    void failedSaveKeepsTheOldFileAndRefusesWrites(@TempDir Path logs) throws IOException {
         var log = logs.resolve("log");
         try (var node = new NodeProcess(directory, log);
                 var peer = new RespClient(node.port)) {
@@ -101,7 +101,7 @@ class FullDiskTest {
     }
 
     @Test
-    void aDirectoryThatTakesNoFileIsNamed(@TempDir Path logs) throws IOException {
+    void errorNamesAnUnwritableDirectory(@TempDir Path logs) throws IOException {
         var blocks = directory.resolve("appendonlydir");
         Files.writeString(blocks, "a file, where a directory is to be");
         var log = logs.resolve("log");

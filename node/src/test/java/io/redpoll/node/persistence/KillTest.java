@@ -56,7 +56,7 @@ class KillTest {
 
     @Test
     @Rotates
-    void whatWasSavedIsFoundWithoutALog() throws IOException {
+    void savedDataIsLoadedWithoutAnAppendOnlyFile() throws IOException {
         for (int round = 1; round <= KILLS / 2; round++) {
             roundOfSaving(round, new Random(Seed.of(1000 + round)));
         }

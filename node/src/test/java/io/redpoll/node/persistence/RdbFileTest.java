@@ -40,7 +40,7 @@ class RdbFileTest {
 
     @Test
     @Needs(REAL_SERVER)
-    void whatRedisSavedIsLoaded() throws IOException {
+    void fileSavedByRedisIsLoaded() throws IOException {
         List<String> before;
         try (var redis = new RedisServer(directory);
                 var peer = new RespClient(redis.port())) {
@@ -56,7 +56,7 @@ class RdbFileTest {
 
     @Test
     @Needs(REAL_SERVER)
-    void redisLoadsWhatIsSaved() throws IOException, InterruptedException {
+    void redisLoadsTheSavedFile() throws IOException, InterruptedException {
         List<String> before;
         try (var node = node();
                 var peer = new RespClient(node.port())) {
@@ -77,7 +77,7 @@ class RdbFileTest {
     }
 
     @Test
-    void usesOfKeysGoAlong() throws IOException {
+    void keyUsageStatisticsAreSaved() throws IOException {
         try (var node = node("--maxmemory-policy", "allkeys-lfu");
                 var peer = new RespClient(node.port())) {
             peer.ask("RESTORE seldom 0 \"\\x00\\xc0\\x01\\x0a\\x00\\x00\\x00\\x00\\x00\\x00\\x00\\x00\\x00\" FREQ 77");
@@ -90,7 +90,7 @@ class RdbFileTest {
     }
 
     @Test
-    void withoutCompressionAndChecksumItIsTheSame() throws IOException {
+    void fileWithoutCompressionAndChecksumHasTheSameData() throws IOException {
         List<String> before;
         try (var node = node("--rdbcompression", "no", "--rdbchecksum", "no");
                 var peer = new RespClient(node.port())) {
@@ -110,7 +110,7 @@ class RdbFileTest {
 
     @Test
     @Needs(TIME)
-    void whatIsWrittenAfterBgsaveIsNotInTheFile() throws IOException {
+    void writesAfterBgsaveAreNotInTheFile() throws IOException {
         try (var node = node();
                 var peer = new RespClient(node.port())) {
             for (int i = 0; i < KEYS; i++) {
@@ -146,7 +146,7 @@ class RdbFileTest {
     }
 
     @Test
-    void flushingWhileItIsSavedLeavesAFileOfWhatIsThereThen() throws IOException {
+    void flushDuringASaveLeavesAFileWithTheDataAfterIt() throws IOException {
         try (var node = node();
                 var peer = new RespClient(node.port())) {
             peer.ask("DEBUG POPULATE 50000");
@@ -183,7 +183,7 @@ class RdbFileTest {
     }
 
     @Test
-    void savePointsSaveByThemselves() throws IOException {
+    void savePointsTriggerASave() throws IOException {
         try (var node = node("--save", "3600 1000");
                 var peer = new RespClient(node.port())) {
             peer.ask("SET a 1");
@@ -275,7 +275,7 @@ class RdbFileTest {
     }
 
     @Test
-    void bgsaveIsPutOffInATransaction() throws IOException {
+    void bgsaveIsDeferredInATransaction() throws IOException {
         try (var node = node();
                 var peer = new RespClient(node.port())) {
             assertEquals("-ERR syntax error", peer.ask("BGSAVE SOON"));

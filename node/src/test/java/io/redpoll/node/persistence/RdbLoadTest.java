@@ -80,7 +80,7 @@ class RdbLoadTest {
     }
 
     @Test
-    void everyCutIsFound() {
+    void everyTruncationIsDetected() {
         var whole = file();
         for (int length = 9; length < whole.length; length += length < whole.length - 60 ? 61 : 1) {
             var cut = Arrays.copyOf(whole, length);
@@ -90,7 +90,7 @@ class RdbLoadTest {
     }
 
     @Test
-    void everyFlippedBitIsFound() throws IOException {
+    void everyFlippedBitIsDetected() throws IOException {
         var random = new SplittableRandom(Seed.get());
         var whole = file();
         var bean = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -108,7 +108,7 @@ class RdbLoadTest {
     }
 
     @Test
-    void aClaimOfManyKeysMakesNoRoom() throws IOException {
+    void hugeKeyCountAllocatesNoMemory() throws IOException {
         // database 0 claims to have 2^56 keys, and has one
         var file = bytes("REDIS0010", 0xfe, 0, 0xfb, 0x81, "\1\0\0\0\0\0\0\0", 0, 0, 1, "k", 1, "v", 0xff);
         long before = SLAB.usedExactly();
@@ -118,7 +118,7 @@ class RdbLoadTest {
     }
 
     @Test
-    void aLengthThatIsDamagedMakesNoRoom() {
+    void damagedLengthAllocatesNoMemory() {
         // a compressed string of 3 bytes that claims to expand to 250 million; a list with as many elements
         var string = bytes("REDIS0010", 0, 1, "k", 0xc3, 3, 0x80, 0x0f, 0, 0, 0, 1, "ab", 0xff);
         var list = bytes("REDIS0010", 1, 1, "k", 0x80, 0x0f, 0, 0, 0, 1, "a", 0xff);
@@ -151,7 +151,7 @@ class RdbLoadTest {
     }
 
     @Test
-    void whatOtherServersPutIsPassedOver() throws IOException {
+    void extraDataOfOtherServersIsSkipped() throws IOException {
         // from Redis 7.4: the number of keys in a slot; and a library of functions
         var keys = load(bytes("REDIS0012", 0xfe, 0, 0xf4, 5, 1, 0, 0xf5, 3, "lib", 0, 1, "k", 1, "v", 0xff), false);
         assertEquals(1, keys);
@@ -159,7 +159,7 @@ class RdbLoadTest {
     }
 
     @Test
-    void whatCannotBeHereIsNamed() {
+    void errorNamesUnsupportedData() {
         // the first 54 bits of the module id are 0, which encodes the name AAAAAAAAA
         var module = bytes("REDIS0010", 0xfe, 0, 7, 1, "k", 0x81, 0, 0, 0, 0, 0, 0, 0, 1, 0xff);
         assertRefused(module, "it is a value of the module type 'AAAAAAAAA' in version 1, which is not supported");

@@ -88,7 +88,7 @@ class RdbVisitorTest {
     }
 
     @Test
-    void moduleDataIsPassedOver() throws IOException {
+    void moduleDataIsSkipped() throws IOException {
         var modules = new ArrayList<String>();
         var bytes = file(
                 with(new int[] {0xf7}, MODULE, new int[] {2, 1, 5, 3, 'a', 'b', 'c', 0}),

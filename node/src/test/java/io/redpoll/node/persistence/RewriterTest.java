@@ -119,7 +119,7 @@ class RewriterTest {
 
     /// A former master undoes writes that its successor never received.
     @Test
-    void theFileIsStillWrittenIfItsEndCannotBeSavedBeforeACut() throws Exception {
+    void fileIsStillWrittenIfARollbackCannotSaveItsEnd() throws Exception {
         try (var recovery = recovery()) {
             recovery.start((_, _) -> {});
             long cut = write();

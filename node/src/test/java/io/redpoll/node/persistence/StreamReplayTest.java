@@ -81,7 +81,7 @@ class StreamReplayTest {
     }
 
     @Test
-    void aReplayLeavesTheSameEntriesAndTheSamePending() throws IOException {
+    void replayRestoresEntriesAndPendingEntries() throws IOException {
         var random = new SplittableRandom(Seed.get());
         Map<String, String> before;
         try (var node = node();

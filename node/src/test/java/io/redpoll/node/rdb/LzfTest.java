@@ -24,7 +24,7 @@ class LzfTest {
     private final Lzf lzf = new Lzf();
 
     @Test
-    void whatWasCompressedExpandsToItself() {
+    void compressedDataRoundTrips() {
         var random = new SplittableRandom(Seed.get());
         try (var arena = Arena.ofConfined()) {
             var from = arena.allocate(BYTES_MAX);
@@ -58,7 +58,7 @@ class LzfTest {
     }
 
     @Test
-    void whatDoesNotGetShorterIsLeft() {
+    void incompressibleDataIsNotCompressed() {
         try (var arena = Arena.ofConfined()) {
             var text = "The quick brown fox jumps over it".getBytes(StandardCharsets.US_ASCII);
             var from = arena.allocate(text.length);
@@ -70,7 +70,7 @@ class LzfTest {
     }
 
     @Test
-    void noBytesExpandBeyondTheirRoom() {
+    void decompressionStaysWithinItsBuffer() {
         var random = new SplittableRandom(Seed.get());
         try (var arena = Arena.ofConfined()) {
             var packed = arena.allocate(64);
