@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Nothing is copied, and the process does not fork. The start of a snapshot (the *cut*) gives it a number. A segment
 /// with a lower number is not saved yet. Before a thread changes a record in such a segment for the first time, it
-/// passes the old record to the sink and marks the record as done. Records that are created after the start are
+/// passes the old record to the sink and marks the record as done. Records that are created meanwhile are
 /// marked as well. One thread iterates over the segments, passes all unmarked records to the sink, and clears the
-/// marks. Segments that are created after the start have its number from the start. So a writer has extra work
+/// marks. Segments that are created meanwhile have its number from the start. So a writer has extra work
 /// only once for each record that it changes, and the only extra memory is that of the sink.
 ///
 /// The snapshot follows the content of a database through SWAPDB. FLUSHDB passes a small database to the sink first.
