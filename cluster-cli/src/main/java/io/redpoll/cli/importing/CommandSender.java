@@ -124,6 +124,8 @@ final class CommandSender {
                 var found = finder.find(requests, request);
                 if (found == Command.UNKNOWN || !found.accepts(command.count())) {
                     leftOut.add("commands that Redpoll does not have: " + name);
+                } else if (leftOut.affects(name)) {
+                    leftOut.add("commands for skipped keys: " + name);
                 } else if (target.isCluster() && database != 0) {
                     leftOut.add("commands for database " + database + ", which a cluster does not have");
                 } else if (found.findKeys(command, positions) && positions.count() > 0) {

@@ -172,7 +172,7 @@ final class SourceImport implements AutoCloseable {
         @Override
         public boolean skipsModuleData(String type) {
             if (part == 0) {
-                leftOut.add("keys or settings of the module type " + type);
+                leftOut.addModuleData(type);
             }
             return true;
         }
