@@ -43,7 +43,7 @@ final class MasterLinks implements AutoCloseable {
     private final Lease lease;
     private final DataLossPolicy dataLoss;
     private final EventLoopGroup replicaLoop =
-            EventLoops.make(1, Thread.ofPlatform().name("follower").daemon().factory());
+            EventLoops.make(1, Thread.ofPlatform().name("master-link").daemon().factory());
 
     private volatile Consumer<Publication> onPublication = publication -> {};
     private volatile @Nullable MasterLink current;
