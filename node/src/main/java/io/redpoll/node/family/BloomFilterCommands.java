@@ -37,6 +37,7 @@ public final class BloomFilterCommands implements Family {
     private static final CommandException BAD_DATA = CommandException.error("received bad data");
 
     private static final int PROBES_IN_A_STEP = 4;
+    private static final int STEPS_TO_COPY_A_SUB_FILTER = 4;
 
     // What Redis adds to the size in BF.INFO, for a filter and for each sub-filter.
     private static final int FILTER_BYTES = 32;
@@ -172,7 +173,21 @@ public final class BloomFilterCommands implements Family {
                 .filter(i -> !filter.mayContain(call.at(i)))
                 .count();
         var layout = filter.layout();
-        requireMemory(call, layout.grownFor(newItems).bytes(), layout.bytes());
+        requireMemory(call, expectGrowth(call, layout, newItems).bytes(), layout.bytes());
+    }
+
+    /// Declares the work of adding items, and returns the layout afterwards.
+    private static BloomLayout expectGrowth(Call call, BloomLayout layout, long items) {
+        // Each new sub-filter copies the layout. Only with an expansion of 1 can there be many of them.
+        long added = layout.expansion() > 1
+                ? 1
+                : 1 + items / layout.subFilters().getLast().capacity();
+        call.expect(STEPS_TO_COPY_A_SUB_FILTER
+                * added
+                * (added + layout.subFilters().size()));
+        var grown = layout.grownFor(items);
+        call.expect(items * grown.probesMax() / PROBES_IN_A_STEP);
+        return grown;
     }
 
     /// Called before anything is allocated or changed.
@@ -197,9 +212,7 @@ public final class BloomFilterCommands implements Family {
 
     /// @param items how many the command will add
     private static BloomFilter create(Call call, BloomLayout layout, int items) {
-        var grown = layout.grownFor(items);
-        call.expect(items * grown.probesMax() / PROBES_IN_A_STEP);
-        requireMemory(call, grown.bytes(), 0);
+        requireMemory(call, expectGrowth(call, layout, items).bytes(), 0);
         var values = call.data().moduleValues();
         var filter = BloomFilter.create(values.cache(), layout);
         values.create(call.at(1), TYPE, filter.root());

@@ -15,10 +15,12 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
+import io.redpoll.node.config.BloomConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.NodeDirectives;
 import io.redpoll.node.config.RdbVersion;
 import io.redpoll.node.family.BlockingListCommands;
+import io.redpoll.node.family.BloomFilterCommands;
 import io.redpoll.node.family.ConfigCommands;
 import io.redpoll.node.family.HashCommands;
 import io.redpoll.node.family.HashExpiryCommands;
@@ -83,6 +85,7 @@ class UnderestimatedWorkTest {
                 new HashCommands(),
                 new HashExpiryCommands(),
                 new HyperLogLogCommands(),
+                new BloomFilterCommands(() -> BloomConfig.DEFAULTS),
                 new ListCommands(),
                 new BlockingListCommands(),
                 new ScanCommands(),
@@ -251,6 +254,17 @@ class UnderestimatedWorkTest {
 
         assertEquals("", client.ask(command.replace("MANY", many)));
         assertEquals(reply, client.awaitReply());
+    }
+
+    @Test
+    void bloomFilterThatGrowsManyTimesMovesToAWorker() {
+        apply("BF.RESERVE k 0.01 1 EXPANSION 1");
+        var client = loop.client(dispatch);
+        client.allowWorkers();
+        var items = IntStream.range(0, 200).mapToObj(Integer::toString).collect(Collectors.joining(" "));
+
+        assertEquals("", client.ask("BF.MADD k " + items));
+        assertFalse(client.awaitReply().contains("ERR"));
     }
 
     @ParameterizedTest
