@@ -2,7 +2,6 @@ package io.redpoll.cli.console;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.redpoll.proto.resp.ReplyReader;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,6 @@ package io.redpoll.cli.console;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.redpoll.cli.activity.KeyName;
-import io.redpoll.proto.resp.ReplyReader;
 import io.redpoll.proto.resp.ReplyReader.Status;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,6 @@ package io.redpoll.node.changes;
 
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Event;
-import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Removal;
 import io.redpoll.platform.bytes.Slice;
 import java.util.function.BiPredicate;

@@ -11,7 +11,6 @@ import io.redpoll.node.command.Handler;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.error.CommandException;
-import io.redpoll.node.journal.Frame;
 import io.redpoll.node.metrics.LoopCounters;
 import io.redpoll.node.pubsub.Invalidator;
 import io.redpoll.node.pubsub.Notifications;

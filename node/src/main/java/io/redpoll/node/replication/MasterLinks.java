@@ -12,7 +12,6 @@ import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.shard.Lease;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.NodeIdentity;
-import io.redpoll.node.shard.ShardRole;
 import io.redpoll.platform.net.EventLoops;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.Publication;
