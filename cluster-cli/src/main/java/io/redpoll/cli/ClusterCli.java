@@ -62,7 +62,7 @@ public final class ClusterCli {
     private ClusterCli() {}
 
     public static void main(String[] args) {
-        DnsCacheSettings.forgetUnknownNames();
+        DnsCacheSettings.disableNegativeCache();
         // gRPC logs each failed connection; our own messages already contain the important part.
         LogManager.getLogManager().reset();
         Logger.getLogger("").setLevel(Level.OFF);

@@ -54,7 +54,8 @@ public final class RedisScripts implements AutoCloseable {
     private Reply run(LuaString script, List<LuaString> arguments) throws IOException {
         var words = new ArrayList<>(List.of(LuaString.of("EVAL"), script, LuaString.of("0")));
         words.addAll(arguments);
-        client.sendRaw(RespCommands.bytes(words.stream().map(LuaString::bytes).toList()));
+        client.sendRaw(
+                RespCommands.encodeWords(words.stream().map(LuaString::bytes).toList()));
         return client.readReply();
     }
 

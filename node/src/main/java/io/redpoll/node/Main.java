@@ -52,8 +52,8 @@ public final class Main {
     ///
     /// @param arguments `[file] [-] [--name value …]`; the hyphen reads directives from the standard input
     public static void main(String[] arguments) {
-        DnsCacheSettings.forgetUnknownNames();
-        Cores.limitPools();
+        DnsCacheSettings.disableNegativeCache();
+        Cores.limitThreadPools();
         try {
             var words = List.of(arguments);
             if (!words.isEmpty() && INFORMATION.containsKey(words.getFirst())) {
@@ -63,13 +63,13 @@ public final class Main {
             var input = ConfigLines.readsInput(words) ? System.in.readAllBytes() : new byte[0];
             var config = NodeDirectives.read(words, new String(input, StandardCharsets.UTF_8), System.getenv());
             var systemd = ServiceManager.of(ProcessConfig.of(config).supervised());
-            if (!ProcessConfig.of(config).isDaemon() || systemd.isPresent()) {
+            if (!ProcessConfig.of(config).isDaemon() || systemd.isNotifyingSystemd()) {
                 run(config, systemd);
-            } else if (Daemon.isServer()) {
+            } else if (Daemon.isBackgroundProcess()) {
                 run(config, systemd);
                 Daemon.reportReady();
             } else {
-                System.exit(Daemon.start(input));
+                System.exit(Daemon.startInBackground(input));
             }
         } catch (ConfigFileException e) {
             fail(e.report());
@@ -99,7 +99,7 @@ public final class Main {
         logStart(config);
         char first = isReplica(config) ? RedisLogFormatter.REPLICA : RedisLogFormatter.MASTER;
         role.set(() -> first);
-        if (ServiceManager.isMissing(settings.supervised())) {
+        if (ServiceManager.isSupervisorMissing(settings.supervised())) {
             LOG.log(
                     Level.WARNING,
                     "supervised {0} has no effect: systemd has not started this process",
@@ -118,8 +118,8 @@ public final class Main {
         Swap.PROCESS.enable(
                 new Swap.Settings(() -> SnapshotConfig.of(config).directory(), slab::reserved, acceptedBytes));
         var node = new Node(config, slab);
-        systemd.report(node::progress, node::isAlive);
-        node.shutdown().onEnd(systemd::stopping);
+        systemd.startReporting(node::progress, node::isAlive);
+        node.shutdown().onEnd(systemd::reportStopping);
         handleSignals(node.shutdown(), config);
         if (!settings.pidFile().isEmpty()) {
             writePid(Path.of(settings.pidFile()));
@@ -129,12 +129,12 @@ public final class Main {
         role.set(node::role);
         // The temporary result of a read looks like data, and must not raise its own limit.
         acceptsAllData.set(() -> node.role() == RedisLogFormatter.REPLICA && !CommandMemory.isAnyLargeResultHeld());
-        systemd.ready("Ready to accept connections");
+        systemd.reportReady("Ready to accept connections");
     }
 
     private static void limitMemory(Config config, Slab slab, BooleanSupplier acceptsAllData) {
         Consumer<Long> limit = maxmemoryBytes ->
-                MemoryCeiling.PROCESS.limitTo(new DerivedMemoryLimit(maxmemoryBytes, slab::reserved, acceptsAllData));
+                MemoryCeiling.PROCESS.setLimit(new DerivedMemoryLimit(maxmemoryBytes, slab::reserved, acceptsAllData));
         limit.accept(config.follow(KeyspaceDirectives::maxmemoryBytes, limit::accept));
     }
 

@@ -56,7 +56,7 @@ final class MonitoringParts implements AutoCloseable {
             port = new MonitoringPort(metricsConfig, https, health, metrics);
         } catch (IOException e) {
             metrics.close();
-            if (!BindAddresses.isInUse(e)) {
+            if (!BindAddresses.isPortInUseError(e)) {
                 throw new IOException(
                         "Could not listen on port %d (metrics): %s".formatted(metricsConfig.port(), e.getMessage()), e);
             }

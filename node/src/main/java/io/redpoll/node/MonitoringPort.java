@@ -20,12 +20,12 @@ final class MonitoringPort implements AutoCloseable {
     MonitoringPort(MetricsConfig config, @Nullable SslContext tls, NodeHealth health, MetricsPage metrics)
             throws IOException {
         this.metrics = metrics;
-        http = new HttpPort(HttpListener.address(config.bind(), config.port()), tls);
-        http.addCheck("/health/live", "alive", health::dead);
-        http.addCheck("/health/ready", "ready", health::notReady);
-        http.addCheck("/health/master", "master", health::notMaster);
-        http.addCheck("/health/replica", "replica", health::notReplica);
-        http.add("/metrics", new HttpPort.Login(config.user(), config.password()), metrics);
+        http = new HttpPort(HttpListener.bindAddress(config.bind(), config.port()), tls);
+        http.addHealthCheck("/health/live", "alive", health::dead);
+        http.addHealthCheck("/health/ready", "ready", health::notReady);
+        http.addHealthCheck("/health/master", "master", health::notMaster);
+        http.addHealthCheck("/health/replica", "replica", health::notReplica);
+        http.addPage("/metrics", new HttpPort.Login(config.user(), config.password()), metrics);
     }
 
     @Override

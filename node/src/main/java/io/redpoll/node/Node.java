@@ -207,7 +207,7 @@ public final class Node implements AutoCloseable {
         }
         config.follow(ServerConfig::of, this::move);
         if (monitoring.listen()) {
-            periodicTasks.quick.add(loops::ask);
+            periodicTasks.quick.add(loops::submitProbes);
         }
         LOG.log(Level.INFO, "Running mode={0}, port={1}.", new Object[] {
             state.isClusterEnabled() ? "cluster" : "standalone", Integer.toString(server.port())

@@ -167,7 +167,7 @@ class HealthTest {
                 var replica = new NodeProcess(directory.resolve("replica"), "--replicaof", "127.0.0.1 " + master.port);
                 var ending = new RespClient(master.port);
                 var other = new RespClient(master.port)) {
-            Await.info(other, "replication", "state=online");
+            Await.infoContains(other, "replication", "state=online");
             replica.signal("STOP");
             assertEquals("+OK", other.ask("SET k v"));
             ending.send("SHUTDOWN NOSAVE");

@@ -113,7 +113,7 @@ class MonitoringPortTest {
         try (var _ = TestServers.start("--metrics-port", "" + port);
                 var peer = new RespClient(port)) {
             peer.sendRaw(("GET /health/live HTTP/1.1\r\nX: " + "x".repeat(20_000)).getBytes(StandardCharsets.UTF_8));
-            assertFalse(peer.isSilent(5_000), "the node waits for more");
+            assertFalse(peer.isSilentFor(5_000), "the node waits for more");
         }
     }
 
@@ -172,7 +172,7 @@ class MonitoringPortTest {
                         "--tls-key-file",
                         server.key().toString());
                 var secure = HttpClient.newBuilder()
-                        .sslContext(authority.client(null))
+                        .sslContext(authority.clientContext(null))
                         .build();
                 var admin = new RespClient(node.port())) {
             var refusal = admin.ask("CONFIG SET tls-cert-file missing.crt");
@@ -182,7 +182,7 @@ class MonitoringPortTest {
                     200, secure.send(request.build(), BodyHandlers.ofString()).statusCode());
 
             try (var socket =
-                    (SSLSocket) authority.client(null).getSocketFactory().createSocket("localhost", port)) {
+                    (SSLSocket) authority.clientContext(null).getSocketFactory().createSocket("localhost", port)) {
                 var longHello = socket.getSSLParameters();
                 var protocols = Collections.nCopies(40, "x".repeat(200));
                 longHello.setApplicationProtocols(protocols.toArray(String[]::new));
@@ -192,7 +192,7 @@ class MonitoringPortTest {
 
             try (var plain = new Socket("localhost", port)) {
                 var socket = (SSLSocket)
-                        authority.client(null).getSocketFactory().createSocket(plain, "localhost", port, true);
+                        authority.clientContext(null).getSocketFactory().createSocket(plain, "localhost", port, true);
                 socket.startHandshake();
                 int answerBytes = 43;
                 assertThrows(IOException.class, () -> {

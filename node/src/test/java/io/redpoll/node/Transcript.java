@@ -77,7 +77,7 @@ public final class Transcript {
                 }
             }
             for (var peer : peers.values()) {
-                if (!peer.isSilent(1)) {
+                if (!peer.isSilentFor(1)) {
                     throw wrong("the end", peer.read());
                 }
             }

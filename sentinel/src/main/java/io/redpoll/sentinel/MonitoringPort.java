@@ -26,14 +26,14 @@ final class MonitoringPort implements AutoCloseable {
     /// Starts to listen.
     MonitoringPort(MetricsConfig config, LoopWatch loops) throws IOException {
         this.loops = loops;
-        http = new HttpPort(HttpListener.address(config.bind(), config.port()), null);
-        http.addCheck(
+        http = new HttpPort(HttpListener.bindAddress(config.bind(), config.port()), null);
+        http.addHealthCheck(
                 "/health/live",
                 "alive",
                 () -> loops.isResponsive() ? List.of() : List.of("an event loop has been blocked for 30 s"));
-        http.addCheck("/health/ready", "ready", this::notReady);
+        http.addHealthCheck("/health/ready", "ready", this::notReady);
         metrics.add(this::ownState);
-        http.add("/metrics", new HttpPort.Login(config.user(), config.password()), metrics);
+        http.addPage("/metrics", new HttpPort.Login(config.user(), config.password()), metrics);
     }
 
     /// Adds the metrics and health checks that are available once the sentinel has started.
@@ -54,7 +54,7 @@ final class MonitoringPort implements AutoCloseable {
                 "redpoll_loop_stall_seconds",
                 "The longest delay that an event loop caused in the last 30 to 60 s.",
                 loops.longestStallNs() / 1e9);
-        loops.ask();
+        loops.submitProbes();
         return scrape.snapshots();
     }
 

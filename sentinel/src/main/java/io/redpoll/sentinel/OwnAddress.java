@@ -93,7 +93,7 @@ final class OwnAddress {
     private static Optional<Route> route(SentinelConfig config, String host, long deadlineNs) {
         int timeoutMs = (int) TimeUnit.NANOSECONDS.toMillis(deadlineNs - System.nanoTime());
         try (var socket = new DatagramSocket()) {
-            var destination = HostLookups.MEMBERS.resolve(host, ROUTE_PROBE_PORT, Math.max(0, timeoutMs));
+            var destination = HostLookups.KNOWN_HOSTS.resolve(host, ROUTE_PROBE_PORT, Math.max(0, timeoutMs));
             socket.connect(destination);
             var source = socket.getLocalAddress();
             if (source.isLoopbackAddress() || source.isAnyLocalAddress() || needsScope(source)) {
@@ -112,7 +112,7 @@ final class OwnAddress {
     }
 
     private static Optional<String> bound(SentinelConfig config, String source) {
-        var bound = BindAddresses.hosts(config.bind());
+        var bound = BindAddresses.reachableHosts(config.bind());
         return bound.contains(source) || bound.contains("0.0.0.0") || bound.contains("::")
                 ? Optional.of(source)
                 : bound.stream().filter(host -> !isLocal(host)).findFirst();
@@ -134,7 +134,7 @@ final class OwnAddress {
 
     private static List<InetAddress> addressesOf(String host) {
         try {
-            return HostLookups.MEMBERS.resolve(host);
+            return HostLookups.KNOWN_HOSTS.resolve(host);
         } catch (IOException notStartedYet) {
             return List.of();
         }
@@ -143,7 +143,7 @@ final class OwnAddress {
     /// Guesses the address at which others reach this machine: the first specific address in `bind`. Without one, it is
     /// the loopback address if all others are on this machine, and otherwise an external address.
     private static String host(SentinelConfig config) throws SocketException {
-        var bound = BindAddresses.hosts(config.bind()).stream()
+        var bound = BindAddresses.reachableHosts(config.bind()).stream()
                 .filter(address -> !address.equals("0.0.0.0") && !address.startsWith("::"))
                 .findFirst();
         if (bound.isPresent()) {

@@ -190,7 +190,7 @@ public final class Sentinel implements AutoCloseable {
         try {
             return new MonitoringPort(config, loops);
         } catch (IOException e) {
-            if (!BindAddresses.isInUse(e)) {
+            if (!BindAddresses.isPortInUseError(e)) {
                 throw new IOException("Could not listen on port " + config.port() + " (metrics): " + e.getMessage(), e);
             }
             log.warning(
@@ -227,8 +227,8 @@ public final class Sentinel implements AutoCloseable {
     }
 
     public static void main(String[] arguments) {
-        DnsCacheSettings.forgetUnknownNames();
-        Cores.limitPools();
+        DnsCacheSettings.disableNegativeCache();
+        Cores.limitThreadPools();
         if (arguments.length > 0 && HELP_TEXTS.containsKey(arguments[0])) {
             System.out.println(HELP_TEXTS.get(arguments[0]));
             return;
@@ -237,8 +237,8 @@ public final class Sentinel implements AutoCloseable {
         try {
             var config = file.read(ConfigSources.read(List.of(arguments), "", System.getenv()));
             var systemd = ServiceManager.of(config.process().supervised());
-            if (config.process().isDaemon() && !systemd.isPresent() && !Daemon.isServer()) {
-                System.exit(Daemon.start(new byte[0]));
+            if (config.process().isDaemon() && !systemd.isNotifyingSystemd() && !Daemon.isBackgroundProcess()) {
+                System.exit(Daemon.startInBackground(new byte[0]));
             }
             var data = DataDirectory.claim(config);
             LOCK.set(data);
@@ -265,25 +265,25 @@ public final class Sentinel implements AutoCloseable {
         if (!withoutEffect.isEmpty()) {
             log.notice("Directives without effect: " + String.join(", ", withoutEffect));
         }
-        if (ServiceManager.isMissing(config.process().supervised())) {
+        if (ServiceManager.isSupervisorMissing(config.process().supervised())) {
             log.warning("supervised " + config.process().supervised()
                     + " has no effect: systemd has not started this process");
         }
         var loops = new LoopWatch(MonotonicClock.SYSTEM);
-        systemd.report(() -> "", loops::isResponsive);
-        systemd.ready("Starting");
-        if (Daemon.isServer()) {
+        systemd.startReporting(() -> "", loops::isResponsive);
+        systemd.reportReady("Starting");
+        if (Daemon.isBackgroundProcess()) {
             Daemon.reportReady();
         }
         var sentinel = new SentinelProcess(config, log, loops);
         sentinel.start();
-        systemd.ready("Running");
+        systemd.reportReady("Running");
         HeapCleaner.start();
         if (!config.process().pidFile().isEmpty()) {
             writePid(Path.of(config.process().pidFile()), log);
         }
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> {
-            systemd.stopping();
+            systemd.reportStopping();
             end(sentinel, config, log);
         }));
     }

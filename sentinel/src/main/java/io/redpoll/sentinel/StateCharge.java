@@ -10,7 +10,7 @@ import io.redpoll.sentinel.state.StateLimits;
 /// Charges a large state of a sentinel inside a node to the share for commands, from which its limits are derived.
 /// Otherwise the node's commands could use the same heap. Safe for any thread.
 final class StateCharge implements StateListener, AutoCloseable {
-    private final HeapAccount heap = HeapBudget.COMMANDS.open();
+    private final HeapAccount heap = HeapBudget.COMMANDS.openAccount();
     private boolean isClosed;
 
     /// A small state fits the heap that no owner gets, and commands always keep half of their share.

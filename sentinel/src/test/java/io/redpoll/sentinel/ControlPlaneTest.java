@@ -163,9 +163,9 @@ class ControlPlaneTest {
 
         var known = mapAfter(first, updates.stream().skip(1).toList());
         stranger.setMapVersion(known.getVersion()).setMapChecksum(MapChanges.checksum(known));
-        assertFalse(Await.result("an update", watch(stranger)::getFirst).hasMap(), "the node has this map");
+        assertFalse(Await.resultOf("an update", watch(stranger)::getFirst).hasMap(), "the node has this map");
         stranger.setMapChecksum(MapChanges.checksum(known) + 1);
-        assertTrue(Await.result("an update", watch(stranger)::getFirst).hasMap(), "it has another map");
+        assertTrue(Await.resultOf("an update", watch(stranger)::getFirst).hasMap(), "it has another map");
 
         var heartbeat = MapUpdate.newBuilder().setHasLeader(true).build();
         Await.until("a heartbeat", () -> updates.contains(heartbeat));

@@ -172,7 +172,7 @@ final class Deployment implements AutoCloseable {
     }
 
     static void await(int port, String command, String text) {
-        Await.met(WAIT_MAX, () -> {
+        Await.untilNothingMissing(WAIT_MAX, () -> {
             var reply = ask(port, command);
             return reply.contains(text) ? null : text + " from " + port + " in " + reply;
         });
@@ -180,7 +180,7 @@ final class Deployment implements AutoCloseable {
 
     /// Waits until the running sentinels are the members of one group, and list no others.
     void awaitOneGroup() {
-        Await.met(WAIT_MAX, () -> {
+        Await.untilNothingMissing(WAIT_MAX, () -> {
             var views = running().stream().map(Deployment::group).toList();
             var members = views.stream().map(GroupReply::getSelf).collect(Collectors.toSet());
             return views.stream()

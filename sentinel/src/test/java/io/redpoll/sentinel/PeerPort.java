@@ -28,7 +28,7 @@ import java.util.function.UnaryOperator;
 public final class PeerPort implements AutoCloseable {
     private static final int MESSAGE_BYTES_MAX = 4 << 20;
     private static final EventLoopGroup LOOPS =
-            EventLoops.make(1, Thread.ofPlatform().daemon().factory());
+            EventLoops.createGroup(1, Thread.ofPlatform().daemon().factory());
 
     private final PeerServer server = new PeerServer(MESSAGE_BYTES_MAX);
     private final ChannelGroup connections = new DefaultChannelGroup(LOOPS.next(), true);

@@ -140,7 +140,7 @@ class SentinelLimitsTest {
             var nodes = Collections.nCopies(StateLimits.PROCESS.nodesMax(), NodeEntry.getDefaultInstance());
             var create =
                     CreateCluster.newBuilder().addShards(NewShard.newBuilder().addAllReplicas(nodes));
-            var reply = Await.result(
+            var reply = Await.resultOf(
                     "a reply",
                     () -> ControlGrpc.newBlockingStub(channel)
                             .withDeadlineAfter(10, TimeUnit.SECONDS)

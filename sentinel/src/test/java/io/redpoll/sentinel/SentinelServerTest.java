@@ -119,7 +119,7 @@ class SentinelServerTest {
                 .to("127.0.0.1", port)
                 .build();
         try {
-            assertEquals(List.of(), GrpcMethods.violations(channel, allowed, PeerErrors::isDenied), user);
+            assertEquals(List.of(), GrpcMethods.findAccessViolations(channel, allowed, PeerErrors::isDenied), user);
         } finally {
             channel.shutdownNow();
         }

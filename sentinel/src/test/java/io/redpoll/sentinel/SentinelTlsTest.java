@@ -51,7 +51,7 @@ class SentinelTlsTest {
 
     @Test
     void clientsWithACertificateGetTheMasterAddress() throws IOException {
-        try (var client = new RespClient(socket(authority.client(authority.issue("client"))))) {
+        try (var client = new RespClient(socket(authority.clientContext(authority.issue("client"))))) {
             Await.until(
                     "the master is known",
                     () -> client.ask("SENTINEL get-master-addr-by-name mymaster")
@@ -62,7 +62,7 @@ class SentinelTlsTest {
     @Test
     @Rotates
     void aRenewedCertificateIsUsed() throws IOException {
-        var client = authority.client(authority.issue("client"));
+        var client = authority.clientContext(authority.issue("client"));
         var first = certificate(client);
         authority.issue("sentinel");
         Await.until("the new certificate is shown", () -> !certificate(client).equals(first));

@@ -159,7 +159,7 @@ final class TestSentinels implements AutoCloseable {
 
     /// The index of the sentinel that leads the group. Waits if there is an election.
     int leaderIndex() {
-        return Await.result(
+        return Await.resultOf(
                 "a leader",
                 () -> running.entrySet().stream()
                         .filter(entry -> entry.getValue().group().leads())

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Waits for a condition that another thread or process makes true, with a timeout.
 public final class Await {
-    private static final Duration DEADLINE = Duration.ofSeconds(20);
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(20);
     private static final long PAUSE_NS_MIN = TimeUnit.MILLISECONDS.toNanos(2);
     private static final long PAUSE_NS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -19,21 +19,21 @@ public final class Await {
     public interface Condition {
         /// What is missing; null if nothing is.
         @Nullable
-        String missing() throws Exception;
+        String describeMissing() throws Exception;
     }
 
     /// Waits until a condition is true. An exception counts as false.
-    public static void until(String claim, Callable<Boolean> holds) {
-        until(claim, DEADLINE, holds);
+    public static void until(String claim, Callable<Boolean> condition) {
+        until(claim, DEFAULT_TIMEOUT, condition);
     }
 
     /// Like [#until(String, Callable)], with another timeout.
-    public static void until(String claim, Duration within, Callable<Boolean> holds) {
-        met(within, () -> holds.call() ? null : claim);
+    public static void until(String claim, Duration timeout, Callable<Boolean> condition) {
+        untilNothingMissing(timeout, () -> condition.call() ? null : claim);
     }
 
     /// Waits until a section of a server's INFO contains a text.
-    public static void info(RespClient client, String section, String text) {
+    public static void infoContains(RespClient client, String section, String text) {
         until(
                 "INFO " + section + " with " + text,
                 () -> client.ask("INFO " + section).contains(text));
@@ -42,13 +42,13 @@ public final class Await {
     /// Waits until nothing is missing.
     ///
     /// @throws AssertionError with the last description
-    public static void met(Duration within, Condition condition) {
+    public static void untilNothingMissing(Duration timeout, Condition condition) {
         long beganNs = System.nanoTime();
         while (true) {
             String missing;
             Exception cause = null;
             try {
-                missing = condition.missing();
+                missing = condition.describeMissing();
             } catch (Exception failed) {
                 missing = String.valueOf(failed);
                 cause = failed;
@@ -56,21 +56,21 @@ public final class Await {
             if (missing == null) {
                 return;
             }
-            if (System.nanoTime() - beganNs > within.toNanos()) {
-                throw new AssertionError("not within " + within.toMillis() + " ms: " + missing, cause);
+            if (System.nanoTime() - beganNs > timeout.toNanos()) {
+                throw new AssertionError("not within " + timeout.toMillis() + " ms: " + missing, cause);
             }
             pause(missing, beganNs);
         }
     }
 
     /// Repeats an attempt until it throws no exception, and returns its result. An `Error` ends the wait at once.
-    public static <T> T result(String what, Callable<T> attempt) {
+    public static <T> T resultOf(String what, Callable<T> attempt) {
         long beganNs = System.nanoTime();
         while (true) {
             try {
                 return attempt.call();
             } catch (Exception notYet) {
-                if (System.nanoTime() - beganNs > DEADLINE.toNanos()) {
+                if (System.nanoTime() - beganNs > DEFAULT_TIMEOUT.toNanos()) {
                     throw new AssertionError("waited in vain for " + what, notYet);
                 }
                 pause(what, beganNs);

@@ -9,10 +9,10 @@ import java.util.function.Consumer;
 ///
 /// It depends only on the [Seed]. `-Drounds=1000000` sets the number of rounds.
 public final class Chance {
-    private static final long[] ENDS = {
+    private static final long[] EDGE_LONGS = {
         0, 1, -1, 2, -2, Long.MAX_VALUE, Long.MAX_VALUE - 1, Long.MIN_VALUE, Long.MIN_VALUE + 1
     };
-    private static final byte[] BYTE_ENDS = {0, 1, -1, Byte.MAX_VALUE, Byte.MIN_VALUE};
+    private static final byte[] EDGE_BYTES = {0, 1, -1, Byte.MAX_VALUE, Byte.MIN_VALUE};
 
     private final SplittableRandom random;
 
@@ -21,11 +21,11 @@ public final class Chance {
     }
 
     /// Runs a check `count` times, each time with another seed.
-    public static void tries(int count, Consumer<Chance> claim) {
+    public static void runRounds(int count, Consumer<Chance> check) {
         long rounds = Long.getLong("rounds", count);
         for (long round = 1; round <= rounds; round++) {
             try {
-                claim.accept(new Chance(Seed.of(round)));
+                check.accept(new Chance(Seed.of(round)));
             } catch (RuntimeException | AssertionError failure) {
                 throw new AssertionError("in round " + round + ": " + failure, failure);
             }
@@ -37,13 +37,15 @@ public final class Chance {
         return Random.from(random);
     }
 
-    public long number() {
-        return isRare() ? ENDS[random.nextInt(ENDS.length)] : random.nextLong() >> random.nextInt(Long.SIZE);
+    public long anyLong() {
+        return shouldPickEdgeCase()
+                ? EDGE_LONGS[random.nextInt(EDGE_LONGS.length)]
+                : random.nextLong() >> random.nextInt(Long.SIZE);
     }
 
     /// A number from 0 to `max`, both inclusive.
     public int upTo(int max) {
-        if (isRare()) {
+        if (shouldPickEdgeCase()) {
             return random.nextBoolean() ? 0 : max;
         }
         int end = random.nextBoolean() ? max : random.nextInt(max + 1);
@@ -53,23 +55,23 @@ public final class Chance {
     /// Random bytes, or the same byte repeated.
     public byte[] bytes(int lengthMin, int lengthMax) {
         var bytes = new byte[lengthMin + upTo(lengthMax - lengthMin)];
-        if (isRare()) {
-            Arrays.fill(bytes, BYTE_ENDS[random.nextInt(BYTE_ENDS.length)]);
+        if (shouldPickEdgeCase()) {
+            Arrays.fill(bytes, EDGE_BYTES[random.nextInt(EDGE_BYTES.length)]);
         } else {
             random.nextBytes(bytes);
         }
         return bytes;
     }
 
-    public String text(String letters, int lengthMax) {
+    public String text(String alphabet, int lengthMax) {
         var text = new StringBuilder();
         for (int i = upTo(lengthMax); i > 0; i--) {
-            text.append(letters.charAt(random.nextInt(letters.length())));
+            text.append(alphabet.charAt(random.nextInt(alphabet.length())));
         }
         return text.toString();
     }
 
-    private boolean isRare() {
+    private boolean shouldPickEdgeCase() {
         return random.nextInt(16) == 0;
     }
 }

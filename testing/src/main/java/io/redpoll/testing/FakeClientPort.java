@@ -20,23 +20,24 @@ public final class FakeClientPort implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket();
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final int grpcPort;
-    private final Function<List<String>, String> replies;
+    private final Function<List<String>, String> replyForCommand;
 
     /// Accepts every login, and replies with OK to all commands.
     public FakeClientPort(int port, int grpcPort) throws IOException {
         this(port, grpcPort, command -> "+OK\r\n");
     }
 
-    /// @param replies returns the RESP for each command except UPGRADE; called by one thread for each connection
-    public FakeClientPort(int port, int grpcPort, Function<List<String>, String> replies) throws IOException {
+    /// @param replyForCommand returns the RESP for each command except UPGRADE; called by one thread for each
+    ///     connection
+    public FakeClientPort(int port, int grpcPort, Function<List<String>, String> replyForCommand) throws IOException {
         this.grpcPort = grpcPort;
-        this.replies = replies;
+        this.replyForCommand = replyForCommand;
         listener.setReuseAddress(true);
         listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-        Thread.startVirtualThread(this::accept);
+        Thread.startVirtualThread(this::acceptConnections);
     }
 
-    private void accept() {
+    private void acceptConnections() {
         try {
             while (true) {
                 var client = listener.accept();
@@ -56,10 +57,10 @@ public final class FakeClientPort implements AutoCloseable {
             while (!listener.isClosed()) {
                 var command = commands.read().items().stream().map(Reply::text).toList();
                 if (command.getFirst().equals("UPGRADE")) {
-                    forward(client, in);
+                    forwardToGrpc(client, in);
                     return;
                 }
-                client.getOutputStream().write(replies.apply(command).getBytes(UTF_8));
+                client.getOutputStream().write(replyForCommand.apply(command).getBytes(UTF_8));
             }
         } catch (IOException closed) {
             // One side has closed the connection.
@@ -68,7 +69,7 @@ public final class FakeClientPort implements AutoCloseable {
         }
     }
 
-    private void forward(Socket client, InputStream in) throws IOException {
+    private void forwardToGrpc(Socket client, InputStream in) throws IOException {
         try (var server = new Socket(InetAddress.getLoopbackAddress(), grpcPort)) {
             server.setTcpNoDelay(true);
             client.getOutputStream().write("+OK\r\n".getBytes(UTF_8));

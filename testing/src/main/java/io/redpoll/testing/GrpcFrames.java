@@ -20,46 +20,46 @@ public final class GrpcFrames {
     private static final int PAYLOAD_BYTES_MAX = 16 << 10;
 
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
-    private int stream;
+    private int streamId;
 
     public GrpcFrames() {
         out.writeBytes(PREFACE.getBytes(StandardCharsets.US_ASCII));
-        frame(SETTINGS, 0, new byte[] {0, 4, 0, 0, 0, 0}); // the window of each stream is 0
-        frame(SETTINGS, ACK, new byte[0]);
+        writeFrame(SETTINGS, 0, new byte[] {0, 4, 0, 0, 0, 0}); // the window of each stream is 0
+        writeFrame(SETTINGS, ACK, new byte[0]);
     }
 
     /// Begins a call, to which the next frames belong.
-    public GrpcFrames call(String method) {
-        return request("POST", "/" + method);
+    public GrpcFrames beginCall(String method) {
+        return beginRequest("POST", "/" + method);
     }
 
     /// Opens a stream with any HTTP request.
-    public GrpcFrames request(String httpMethod, String path) {
-        stream += stream == 0 ? 1 : 2;
+    public GrpcFrames beginRequest(String httpMethod, String path) {
+        streamId += streamId == 0 ? 1 : 2;
         var headers =
                 ":method=" + httpMethod + " :scheme=http :path=" + path + " content-type=application/grpc te=trailers";
-        frame(HEADERS, END_HEADERS, Http2Frames.literals(headers));
+        writeFrame(HEADERS, END_HEADERS, Http2Frames.literalHeaders(headers));
         return this;
     }
 
     public GrpcFrames message(byte[] message) {
-        return prefix(message.length).data(message);
+        return messagePrefix(message.length).data(message);
     }
 
     /// Announces a message.
-    public GrpcFrames prefix(int messageBytes) {
+    public GrpcFrames messagePrefix(int messageBytes) {
         return data(ByteBuffer.allocate(5).putInt(1, messageBytes).array());
     }
 
     public GrpcFrames data(byte[] bytes) {
         for (int at = 0; at < bytes.length; at += PAYLOAD_BYTES_MAX) {
-            frame(DATA, 0, Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + PAYLOAD_BYTES_MAX)));
+            writeFrame(DATA, 0, Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + PAYLOAD_BYTES_MAX)));
         }
         return this;
     }
 
     /// Adds frames with one zero each.
-    public GrpcFrames singleBytes(int count) {
+    public GrpcFrames oneByteDataFrames(int count) {
         for (int i = 0; i < count; i++) {
             data(new byte[1]);
         }
@@ -67,21 +67,21 @@ public final class GrpcFrames {
     }
 
     /// Adds a frame that the server must answer with RST_STREAM (RFC 9113, section 6.9).
-    public GrpcFrames streamError() {
-        frame(WINDOW_UPDATE, 0, new byte[4]);
+    public GrpcFrames provokeStreamError() {
+        writeFrame(WINDOW_UPDATE, 0, new byte[4]);
         return this;
     }
 
     public void endRequest() {
-        frame(DATA, END_STREAM, new byte[0]);
+        writeFrame(DATA, END_STREAM, new byte[0]);
     }
 
     public void cancel() {
-        frame(RST_STREAM, 0, new byte[] {0, 0, 0, 8});
+        writeFrame(RST_STREAM, 0, new byte[] {0, 0, 0, 8});
     }
 
-    private void frame(int type, int flags, byte[] payload) {
-        out.writeBytes(Http2Frames.frame(type, flags, stream, payload));
+    private void writeFrame(int type, int flags, byte[] payload) {
+        out.writeBytes(Http2Frames.frame(type, flags, streamId, payload));
     }
 
     public byte[] toBytes() {

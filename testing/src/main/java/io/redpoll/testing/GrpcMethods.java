@@ -27,32 +27,33 @@ import java.util.regex.Pattern;
 /// The services are taken from the `.proto` files, so that a new one cannot be forgotten. The working directory must be
 /// that of a module.
 public final class GrpcMethods {
-    private static final Path FILES = Path.of("../proto/src/main/proto/redpoll");
-    private static final Pattern SERVICE = Pattern.compile("(?m)^service (\\w+)");
+    private static final Path PROTO_DIRECTORY = Path.of("../proto/src/main/proto/redpoll");
+    private static final Pattern SERVICE_PATTERN = Pattern.compile("(?m)^service (\\w+)");
 
     /// Field 2 has the value 99. In the requests of an election, this is an epoch that makes a master step down.
-    private static final byte[] HARMFUL = {0x10, 99};
+    private static final byte[] HARMFUL_REQUEST = {0x10, 99};
 
     /// Not a valid message, so the server ends the call before the method sees it.
-    private static final byte[] MALFORMED = {(byte) 0xff};
+    private static final byte[] MALFORMED_REQUEST = {(byte) 0xff};
 
     private GrpcMethods() {}
 
     /// The names of all methods, such as `Shard/Status`.
     public static Set<String> names() {
-        return all().keySet();
+        return methodsByName().keySet();
     }
 
     /// Calls all methods, and lists the ones that do not behave as expected. A method that is not allowed must be
     /// refused without any reply. The calls of allowed methods have no valid request, and so change nothing.
     ///
     /// @param isDenied whether the failure of a call is a refusal of the login or of the user
-    public static List<String> violations(Channel channel, Set<String> allowed, Predicate<Throwable> isDenied) {
+    public static List<String> findAccessViolations(
+            Channel channel, Set<String> allowed, Predicate<Throwable> isDenied) {
         var violations = new ArrayList<String>();
-        all().forEach((name, method) -> {
+        methodsByName().forEach((name, method) -> {
             boolean isAllowed = allowed.contains(name);
             var status = call(channel, method, isAllowed);
-            boolean isExpected = isAllowed ? hasPassedTheCheck(status) : isDenied.test(status.asRuntimeException());
+            boolean isExpected = isAllowed ? hasPassedAccessCheck(status) : isDenied.test(status.asRuntimeException());
             if (!isExpected) {
                 violations.add(name + ": " + status.getCode() + " " + status.getDescription());
             }
@@ -60,7 +61,7 @@ public final class GrpcMethods {
         return violations;
     }
 
-    private static boolean hasPassedTheCheck(Status status) {
+    private static boolean hasPassedAccessCheck(Status status) {
         return switch (status.getCode()) {
             case OK, INTERNAL, UNKNOWN -> true;
             case UNAVAILABLE -> String.valueOf(status.getDescription()).contains("does not offer this service");
@@ -68,11 +69,11 @@ public final class GrpcMethods {
         };
     }
 
-    private static SortedMap<String, MethodDescriptor<?, ?>> all() {
+    private static SortedMap<String, MethodDescriptor<?, ?>> methodsByName() {
         var all = new TreeMap<String, MethodDescriptor<?, ?>>();
-        try (var files = Files.newDirectoryStream(FILES, "*.proto")) {
+        try (var files = Files.newDirectoryStream(PROTO_DIRECTORY, "*.proto")) {
             for (var file : files) {
-                for (var found = SERVICE.matcher(Files.readString(file)); found.find(); ) {
+                for (var found = SERVICE_PATTERN.matcher(Files.readString(file)); found.find(); ) {
                     var service = (ServiceDescriptor) Class.forName("io.redpoll.proto.rpc." + found.group(1) + "Grpc")
                             .getMethod("getServiceDescriptor")
                             .invoke(null);
@@ -108,7 +109,7 @@ public final class GrpcMethods {
                 new Metadata());
         call.request(1);
         if (!isAllowed || !method.getType().clientSendsOneMessage()) {
-            call.sendMessage(isAllowed ? MALFORMED : HARMFUL);
+            call.sendMessage(isAllowed ? MALFORMED_REQUEST : HARMFUL_REQUEST);
         }
         call.halfClose();
         var status = ended.join();

@@ -21,7 +21,7 @@ public final class Http2Frames {
     private Http2Frames() {}
 
     /// Encodes `name=value` pairs without compression (RFC 7541, section 6.2.2).
-    public static byte[] literals(String block) {
+    public static byte[] literalHeaders(String block) {
         var encoded = new ByteArrayOutputStream();
         for (var header : block.split(" ", -1)) {
             encoded.write(0);
@@ -33,11 +33,11 @@ public final class Http2Frames {
         return encoded.toByteArray();
     }
 
-    public static byte[] frame(int type, int flags, int stream, byte[] payload) {
+    public static byte[] frame(int type, int flags, int streamId, byte[] payload) {
         return ByteBuffer.allocate(9 + payload.length)
                 .putInt((payload.length << 8) | type)
                 .put((byte) flags)
-                .putInt(stream)
+                .putInt(streamId)
                 .put(payload)
                 .array();
     }

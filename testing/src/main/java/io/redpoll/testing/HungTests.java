@@ -19,16 +19,16 @@ import org.junit.platform.launcher.TestPlan;
 public final class HungTests implements TestExecutionListener {
     private final long silenceMinutesMax = Tier.current().pick(15, 15, 30);
     private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
-    private @Nullable Thread watcher;
+    private @Nullable Thread watchdog;
 
     @Override
     public void testPlanExecutionStarted(TestPlan plan) {
-        watcher = Thread.ofPlatform().name("hung-tests").daemon().start(this::watch);
+        watchdog = Thread.ofPlatform().name("hung-tests").daemon().start(this::haltIfTestsHang);
     }
 
     @Override
     public void testPlanExecutionFinished(TestPlan plan) {
-        Objects.requireNonNull(watcher).interrupt();
+        Objects.requireNonNull(watchdog).interrupt();
     }
 
     @Override
@@ -41,7 +41,7 @@ public final class HungTests implements TestExecutionListener {
         events.add("the end of " + test.getUniqueId());
     }
 
-    private void watch() {
+    private void haltIfTestsHang() {
         try {
             var last = "the start";
             for (String next; (next = events.poll(silenceMinutesMax, TimeUnit.MINUTES)) != null; ) {

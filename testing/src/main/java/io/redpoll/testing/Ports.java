@@ -15,44 +15,44 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Single ports are from 14000 to 19999, and consecutive ones from 11000 to 11999.
 public final class Ports {
-    private static final Ports NODES = new Ports(14_000, 12, 500);
-    private static final Ports ANY = new Ports(11_000, 10, 100);
+    private static final Ports SINGLE_PORTS = new Ports(14_000, 12, 500);
+    private static final Ports CONSECUTIVE_PORTS = new Ports(11_000, 10, 100);
 
     private final int firstPort;
-    private final int ranges;
+    private final int rangeCount;
     private final int rangeSize;
 
-    private @Nullable ServerSocket held;
-    private int next;
+    private @Nullable ServerSocket rangeLockSocket;
+    private int nextOffset;
 
-    private Ports(int firstPort, int ranges, int rangeSize) {
+    private Ports(int firstPort, int rangeCount, int rangeSize) {
         this.firstPort = firstPort;
-        this.ranges = ranges;
+        this.rangeCount = rangeCount;
         this.rangeSize = rangeSize;
     }
 
     /// Reserves a port for a node or a redis-server.
     public static int take() {
-        return NODES.takeRow(1);
+        return SINGLE_PORTS.takeConsecutive(1);
     }
 
     /// Reserves `count` consecutive ports, each for a node or a sentinel, and returns the first.
     public static int take(int count) {
-        return ANY.takeRow(count);
+        return CONSECUTIVE_PORTS.takeConsecutive(count);
     }
 
-    private synchronized int takeRow(int count) {
-        var first = held;
+    private synchronized int takeConsecutive(int count) {
+        var first = rangeLockSocket;
         if (first == null) {
-            first = holdRange();
-            held = first;
+            first = reserveRange();
+            rangeLockSocket = first;
         }
         for (int tries = 0; tries < rangeSize; tries++) {
-            if (next + count >= rangeSize) {
-                next = 0;
+            if (nextOffset + count >= rangeSize) {
+                nextOffset = 0;
             }
-            int port = first.getLocalPort() + 1 + next;
-            next += count;
+            int port = first.getLocalPort() + 1 + nextOffset;
+            nextOffset += count;
             if (IntStream.range(port, port + count).allMatch(Ports::isFree)) {
                 return port;
             }
@@ -60,9 +60,9 @@ public final class Ports {
         throw new IllegalStateException("no " + count + " free ports from " + first.getLocalPort() + " on");
     }
 
-    private ServerSocket holdRange() {
-        for (int range = 0; range < ranges; range++) {
-            var first = listen(firstPort + range * rangeSize);
+    private ServerSocket reserveRange() {
+        for (int range = 0; range < rangeCount; range++) {
+            var first = tryListen(firstPort + range * rangeSize);
             if (first != null) {
                 return first;
             }
@@ -71,7 +71,7 @@ public final class Ports {
     }
 
     private static boolean isFree(int port) {
-        try (var socket = listen(port)) {
+        try (var socket = tryListen(port)) {
             return socket != null;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -79,7 +79,7 @@ public final class Ports {
     }
 
     /// Null if another process listens there.
-    private static @Nullable ServerSocket listen(int port) {
+    private static @Nullable ServerSocket tryListen(int port) {
         try {
             return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
         } catch (IOException taken) {

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 
 /// An installed redis-server with its own data directory, for comparisons.
 public final class RedisServer implements AutoCloseable {
-    private static final long START_SECONDS = 20;
+    private static final long START_TIMEOUT_SECONDS = 20;
 
     private final Process process;
     private final int port = Ports.take();
@@ -41,8 +41,8 @@ public final class RedisServer implements AutoCloseable {
                 .redirectOutput(log.toFile())
                 .start();
         Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
-        for (long beganNs = System.nanoTime(); !answers(); awaitEnd(10)) {
-            if (!process.isAlive() || System.nanoTime() - beganNs > TimeUnit.SECONDS.toNanos(START_SECONDS)) {
+        for (long beganNs = System.nanoTime(); !answersPing(); awaitExit(10)) {
+            if (!process.isAlive() || System.nanoTime() - beganNs > TimeUnit.SECONDS.toNanos(START_TIMEOUT_SECONDS)) {
                 process.destroyForcibly();
                 throw new IOException(program + " did not start: " + Files.readString(log));
             }
@@ -58,7 +58,7 @@ public final class RedisServer implements AutoCloseable {
         return port;
     }
 
-    private boolean answers() {
+    private boolean answersPing() {
         try (var client = new RespClient(port)) {
             var reply = client.ask("PING");
             return reply.equals("+PONG") || reply.startsWith("-NOAUTH");
@@ -67,7 +67,7 @@ public final class RedisServer implements AutoCloseable {
         }
     }
 
-    private void awaitEnd(long ms) {
+    private void awaitExit(long ms) {
         try {
             process.waitFor(ms, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
@@ -78,7 +78,7 @@ public final class RedisServer implements AutoCloseable {
     @Override
     public void close() {
         process.destroy();
-        awaitEnd(10_000);
+        awaitExit(10_000);
         process.destroyForcibly();
     }
 }

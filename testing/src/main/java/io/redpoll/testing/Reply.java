@@ -54,11 +54,11 @@ public record Reply(char type, String text, List<Reply> items) {
             return (type == '*' ? "" : type) + "["
                     + String.join(", ", items.stream().map(Reply::toString).toList()) + "]";
         }
-        return type + printable(text);
+        return type + escapeUnprintable(text);
     }
 
     /// Escapes unprintable bytes as `\xhh`.
-    public static String printable(String text) {
+    public static String escapeUnprintable(String text) {
         var shown = new StringBuilder();
         for (int i = 0; i < text.length(); i++) {
             char next = text.charAt(i);

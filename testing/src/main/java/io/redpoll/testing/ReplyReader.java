@@ -23,52 +23,53 @@ public final class ReplyReader {
     }
 
     /// Reads the next reply or message as text.
-    public String next() throws IOException {
-        return text(read());
+    public String readAsText() throws IOException {
+        return toText(read());
     }
 
     /// Reads the next reply or message.
     public Reply read() throws IOException {
-        var line = line();
+        var line = readLine();
         char type = line.charAt(0);
         var rest = line.substring(1);
         return switch (type) {
             case '+', '-', ':', '(', ',', '#', '_' -> new Reply(type, rest);
             case '$', '=', '!' ->
-                rest.equals("-1") ? new Reply(Reply.NIL, "$") : new Reply(type, string(Integer.parseInt(rest)));
-            case '*', '~', '>' -> rest.equals("-1") ? new Reply(Reply.NIL, "*") : items(type, Integer.parseInt(rest));
-            case '%' -> items(type, 2 * Integer.parseInt(rest));
+                rest.equals("-1") ? new Reply(Reply.NIL, "$") : new Reply(type, readString(Integer.parseInt(rest)));
+            case '*', '~', '>' ->
+                rest.equals("-1") ? new Reply(Reply.NIL, "*") : readItems(type, Integer.parseInt(rest));
+            case '%' -> readItems(type, 2 * Integer.parseInt(rest));
             default -> throw new IOException("no reply begins with " + type + ": " + line);
         };
     }
 
-    private static String text(Reply reply) {
+    private static String toText(Reply reply) {
         var text = reply.text();
         return switch (reply.type()) {
             case '(' -> ":" + text;
             case ',' -> "$" + text;
             case '#' -> text.equals("t") ? ":1" : ":0";
             case Reply.NIL -> "$nil";
-            case '$' -> "$" + escaped(text);
-            case '=' -> "$" + escaped(text).substring(4);
+            case '$' -> "$" + escapeLineBreaks(text);
+            case '=' -> "$" + escapeLineBreaks(text).substring(4);
             case '*', '~', '>', '%' ->
-                reply.items().stream().map(ReplyReader::text).toList().toString();
+                reply.items().stream().map(ReplyReader::toText).toList().toString();
             default -> reply.type() + text;
         };
     }
 
-    private static String escaped(String text) {
+    private static String escapeLineBreaks(String text) {
         return text.replace("\r", "\\r").replace("\n", "\\n");
     }
 
     /// Reads a reply of any size without storing it.
     ///
     /// @return total length of the strings in it
-    public static long skip(InputStream in) throws IOException {
+    public static long skipReply(InputStream in) throws IOException {
         long bytes = 0;
         for (long left = 1; left > 0; left--) {
             int type = in.read();
-            long number = number(in);
+            long number = readNumber(in);
             switch (type) {
                 case '$', '=', '!' -> {
                     in.skipNBytes(number < 0 ? 0 : number + 2);
@@ -84,7 +85,7 @@ public final class ReplyReader {
     }
 
     /// Reads the rest of the line as a number; the result is undefined if it is not a number.
-    private static long number(InputStream in) throws IOException {
+    private static long readNumber(InputStream in) throws IOException {
         long number = 0;
         boolean isNegative = false;
         for (int next = in.read(); next != '\n'; next = in.read()) {
@@ -99,7 +100,7 @@ public final class ReplyReader {
         return isNegative ? -number : number;
     }
 
-    private Reply items(char type, int count) throws IOException {
+    private Reply readItems(char type, int count) throws IOException {
         var items = new ArrayList<Reply>();
         for (int i = 0; i < count; i++) {
             items.add(read());
@@ -107,7 +108,7 @@ public final class ReplyReader {
         return new Reply(type, "", items);
     }
 
-    private String string(int length) throws IOException {
+    private String readString(int length) throws IOException {
         var bytes = in.readNBytes(length);
         if (bytes.length < length || in.read() != '\r' || in.read() != '\n') {
             throw new EOFException("the server closed the connection");
@@ -116,7 +117,7 @@ public final class ReplyReader {
     }
 
     /// Reads the next line, without its end.
-    String line() throws IOException {
+    String readLine() throws IOException {
         var line = new ByteArrayOutputStream();
         for (int next = in.read(); next != '\r'; next = in.read()) {
             if (next < 0) {

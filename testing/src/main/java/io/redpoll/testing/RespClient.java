@@ -69,11 +69,11 @@ public final class RespClient implements AutoCloseable {
     /// Sends a command whose reply is a string, and returns its bytes.
     public byte[] askBytes(String line) throws IOException {
         send(line);
-        return in.readNBytes(Integer.parseInt(replies.line().substring(1)) + 2);
+        return in.readNBytes(Integer.parseInt(replies.readLine().substring(1)) + 2);
     }
 
     /// Returns a numeric field of INFO.
-    public long info(String field) throws IOException {
+    public long infoNumber(String field) throws IOException {
         var text = new String(askBytes("INFO"), StandardCharsets.UTF_8);
         return text.lines()
                 .filter(line -> line.startsWith(field + ":"))
@@ -90,14 +90,14 @@ public final class RespClient implements AutoCloseable {
     /// Sends a command, with arguments separated by blanks; an argument in double quotes may contain blanks and `\n`,
     /// `\r`, `\xhh`.
     public void send(String line) throws IOException {
-        sendRaw(RespCommands.bytes(words(line)));
+        sendRaw(RespCommands.encodeWords(splitWords(line)));
     }
 
     /// Sends commands in one piece. Each is a list of words.
     public void sendAll(List<List<String>> commands) throws IOException {
         var out = new ByteArrayOutputStream();
         for (var words : commands) {
-            out.writeBytes(RespCommands.bytes(
+            out.writeBytes(RespCommands.encodeWords(
                     words.stream().map(word -> word.getBytes(charset)).toList()));
         }
         sendRaw(out.toByteArray());
@@ -107,7 +107,7 @@ public final class RespClient implements AutoCloseable {
         socket.getOutputStream().write(bytes);
     }
 
-    private static List<byte[]> words(String line) {
+    private static List<byte[]> splitWords(String line) {
         var words = new ArrayList<byte[]>();
         var word = new ByteArrayOutputStream();
         boolean inWord = false;
@@ -149,7 +149,7 @@ public final class RespClient implements AutoCloseable {
     /// timeout.
     public String read() throws IOException {
         try {
-            return replies.next();
+            return replies.readAsText();
         } catch (SocketTimeoutException e) {
             return "(nothing)";
         } catch (IOException e) {
@@ -179,12 +179,12 @@ public final class RespClient implements AutoCloseable {
     /// Reads the next reply, of any size, without storing it.
     ///
     /// @return total length of the strings in it
-    public long skip() throws IOException {
-        return ReplyReader.skip(in);
+    public long skipReply() throws IOException {
+        return ReplyReader.skipReply(in);
     }
 
     /// Whether nothing more arrives within this time.
-    public boolean isSilent(int ms) throws IOException {
+    public boolean isSilentFor(int ms) throws IOException {
         int timeoutMs = socket.getSoTimeout();
         socket.setSoTimeout(ms);
         try {

@@ -15,13 +15,13 @@ public final class RespCommands {
     ///     byte
     public static byte[] encode(String... commands) {
         return Stream.of(commands)
-                .map(command -> text(List.of(command.split(" ", -1))))
+                .map(command -> encodeAsText(List.of(command.split(" ", -1))))
                 .collect(Collectors.joining())
                 .getBytes(StandardCharsets.ISO_8859_1);
     }
 
     /// One command as an array of bulk strings. Each character is one byte.
-    public static String text(List<String> words) {
+    public static String encodeAsText(List<String> words) {
         var text = new StringBuilder("*" + words.size() + "\r\n");
         for (var word : words) {
             text.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
@@ -30,8 +30,8 @@ public final class RespCommands {
     }
 
     /// The bytes of one command.
-    public static byte[] bytes(List<byte[]> words) {
+    public static byte[] encodeWords(List<byte[]> words) {
         var texts = words.stream().map(word -> new String(word, StandardCharsets.ISO_8859_1));
-        return text(texts.toList()).getBytes(StandardCharsets.ISO_8859_1);
+        return encodeAsText(texts.toList()).getBytes(StandardCharsets.ISO_8859_1);
     }
 }

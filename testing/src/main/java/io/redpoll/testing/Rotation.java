@@ -18,7 +18,7 @@ import org.junit.platform.launcher.PostDiscoveryFilter;
 /// JUnit loads this filter in every JVM that runs tests.
 public final class Rotation implements PostDiscoveryFilter {
     /// CI runs one of this many tests that are marked with [Rotates].
-    private static final int PERIOD = 10;
+    private static final int RUN_ONE_IN = 10;
 
     /// All cases in the full run; otherwise at most `count` of them. `-Dcases=REGEX` selects the cases whose names
     /// contain a match instead.
@@ -53,10 +53,10 @@ public final class Rotation implements PostDiscoveryFilter {
         var type = source.getJavaClass();
         boolean allRotate = type.isAnnotationPresent(Rotates.class);
         if (allRotate && hasSharedSetUp(type)) {
-            return choose(type.getName());
+            return includeBySeed(type.getName());
         }
         return allRotate || source.getJavaMethod().isAnnotationPresent(Rotates.class)
-                ? choose(type.getName() + "#" + source.getMethodName())
+                ? includeBySeed(type.getName() + "#" + source.getMethodName())
                 : FilterResult.included("runs for every commit");
     }
 
@@ -65,7 +65,7 @@ public final class Rotation implements PostDiscoveryFilter {
         return Arrays.stream(type.getDeclaredMethods()).anyMatch(method -> method.isAnnotationPresent(BeforeAll.class));
     }
 
-    private static FilterResult choose(String name) {
-        return FilterResult.includedIf(randomFor(name).nextInt(PERIOD) == 0);
+    private static FilterResult includeBySeed(String name) {
+        return FilterResult.includedIf(randomFor(name).nextInt(RUN_ONE_IN) == 0);
     }
 }

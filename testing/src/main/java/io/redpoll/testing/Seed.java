@@ -12,31 +12,31 @@ import java.util.concurrent.ConcurrentHashMap;
 /// for each class that uses it.
 public final class Seed {
     /// Also the seed outside of a Git repository.
-    private static final long CONSTANT = 1;
+    private static final long FIXED_SEED = 1;
 
-    private static final long VALUE = isGiven() ? Long.parseLong(System.getProperty("seed")) : ofCommit();
-    private static final StackWalker CALLERS = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
-    private static final Set<Class<?>> PRINTED = ConcurrentHashMap.newKeySet();
+    private static final long RUN_SEED = isGiven() ? Long.parseLong(System.getProperty("seed")) : fromCommitHash();
+    private static final StackWalker STACK_WALKER = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
+    private static final Set<Class<?>> PRINTED_CLASSES = ConcurrentHashMap.newKeySet();
 
     private Seed() {}
 
     /// The seed of this run.
     public static long get() {
-        printOnce(CALLERS.getCallerClass(), VALUE);
-        return VALUE;
+        printOnce(STACK_WALKER.getCallerClass(), RUN_SEED);
+        return RUN_SEED;
     }
 
     /// A seed for one of several rounds of a test. It depends only on the seed of this run and on `round`.
     public static long of(long round) {
-        printOnce(CALLERS.getCallerClass(), VALUE);
-        return new SplittableRandom(VALUE).nextLong() + round;
+        printOnce(STACK_WALKER.getCallerClass(), RUN_SEED);
+        return new SplittableRandom(RUN_SEED).nextLong() + round;
     }
 
     /// The same seed for every commit, unless this is the full run or `-Dseed` is given. For a search that still finds
     /// rare old faults, which must not fail the build of an unrelated commit.
     public static long constantUntilFullRun() {
-        long seed = isGiven() || Tier.current() == Tier.FULL ? VALUE : CONSTANT;
-        printOnce(CALLERS.getCallerClass(), seed);
+        long seed = isGiven() || Tier.current() == Tier.FULL ? RUN_SEED : FIXED_SEED;
+        printOnce(STACK_WALKER.getCallerClass(), seed);
         return seed;
     }
 
@@ -45,21 +45,21 @@ public final class Seed {
         return System.getProperty("seed") != null;
     }
 
-    private static void printOnce(Class<?> user, long seed) {
-        if (PRINTED.add(user)) {
-            System.out.println(user.getSimpleName() + " runs with -Dseed=" + seed);
+    private static void printOnce(Class<?> caller, long seed) {
+        if (PRINTED_CLASSES.add(caller)) {
+            System.out.println(caller.getSimpleName() + " runs with -Dseed=" + seed);
         }
     }
 
-    private static long ofCommit() {
+    private static long fromCommitHash() {
         try {
             var git = new ProcessBuilder("git", "rev-parse", "--verify", "HEAD")
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
             var hash = new String(git.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-            return hash.isBlank() ? CONSTANT : Long.parseLong(hash.substring(0, 8), 16);
+            return hash.isBlank() ? FIXED_SEED : Long.parseLong(hash.substring(0, 8), 16);
         } catch (IOException noGit) {
-            return CONSTANT;
+            return FIXED_SEED;
         }
     }
 }

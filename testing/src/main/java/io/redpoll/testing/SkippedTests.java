@@ -23,7 +23,7 @@ import org.junit.platform.launcher.TestIdentifier;
 /// JUnit loads this listener in every JVM that runs tests. All of them append to the file that the system property
 /// `skipped.tests` names, one line for each test: the reason, a tab, the name.
 public final class SkippedTests implements TestExecutionListener {
-    private static final String FILE = "skipped.tests";
+    private static final String FILE_PROPERTY = "skipped.tests";
 
     /// Prints the list in a file, grouped by reason.
     ///
@@ -32,7 +32,7 @@ public final class SkippedTests implements TestExecutionListener {
     public static void main(String[] arguments) throws IOException {
         var file = Path.of(arguments[0]);
         if (Files.exists(file)) {
-            System.out.print(report(Files.readAllLines(file)));
+            System.out.print(formatReport(Files.readAllLines(file)));
             requireSkipsAllowed(Tier.current());
             System.out.println("To install what they need and run them, use .ci/run");
         }
@@ -44,7 +44,7 @@ public final class SkippedTests implements TestExecutionListener {
         }
     }
 
-    static String report(List<String> lines) {
+    static String formatReport(List<String> lines) {
         Map<String, Set<String>> byReason = new TreeMap<>();
         for (var line : lines) {
             var fields = line.split("\t", 2);
@@ -60,7 +60,7 @@ public final class SkippedTests implements TestExecutionListener {
 
     /// Adds a line to the list, also for a part of a test that JUnit does not know as a test of its own.
     public static void add(String name, String reason) {
-        var file = System.getProperty(FILE);
+        var file = System.getProperty(FILE_PROPERTY);
         if (file == null) {
             return;
         }
@@ -75,17 +75,17 @@ public final class SkippedTests implements TestExecutionListener {
 
     @Override
     public void executionSkipped(TestIdentifier test, String reason) {
-        add(name(test), reason);
+        add(testName(test), reason);
     }
 
     @Override
     public void executionFinished(TestIdentifier test, TestExecutionResult result) {
         if (result.getStatus() == TestExecutionResult.Status.ABORTED) {
-            add(name(test), result.getThrowable().map(Throwable::getMessage).orElse("an assumption failed"));
+            add(testName(test), result.getThrowable().map(Throwable::getMessage).orElse("an assumption failed"));
         }
     }
 
-    private static String name(TestIdentifier test) {
+    private static String testName(TestIdentifier test) {
         var source = test.getSource().orElse(null);
         if (source instanceof MethodSource method) {
             return method.getJavaClass().getSimpleName() + "." + method.getMethodName();

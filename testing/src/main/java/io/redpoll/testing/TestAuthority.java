@@ -40,29 +40,30 @@ public final class TestAuthority {
     private static final int UTF8_STRING = 0x0c;
     private static final int GENERALIZED_TIME = 0x18;
     private static final byte[] ECDSA_WITH_SHA256 = hex("300a06082a8648ce3d040302");
-    private static final byte[] COMMON_NAME = hex("0603550403");
-    private static final byte[] ALTERNATIVE_NAMES = hex("0603551d11");
-    private static final byte[] MAY_ISSUE = hex("300f0603551d130101ff040530030101ff");
+    private static final byte[] COMMON_NAME_OID = hex("0603550403");
+    private static final byte[] ALTERNATIVE_NAMES_OID = hex("0603551d11");
+    private static final byte[] CA_EXTENSION = hex("300f0603551d130101ff040530030101ff");
 
     /// The names `localhost` and `127.0.0.1`.
-    private static final byte[] NAMES = hex("301a0603551d1104133011" + "82096c6f63616c686f7374" + "87047f000001");
+    private static final byte[] LOCALHOST_EXTENSION =
+            hex("301a0603551d1104133011" + "82096c6f63616c686f7374" + "87047f000001");
 
     /// The extended key usage `serverAuth`.
-    private static final byte[] ONLY_FOR_SERVERS = hex("30130603551d25040c300a06082b06010505070301");
+    private static final byte[] SERVER_AUTH_EXTENSION = hex("30130603551d25040c300a06082b06010505070301");
 
-    private static final DateTimeFormatter TIME =
+    private static final DateTimeFormatter TIME_FORMAT =
             DateTimeFormatter.ofPattern("yyyyMMddHHmmss'Z'").withZone(ZoneOffset.UTC);
 
     private final Path directory;
     private final String name;
-    private final KeyPair keys = keys();
-    private final AtomicInteger serial = new AtomicInteger(1);
+    private final KeyPair keys = generateKeyPair();
+    private final AtomicInteger nextSerialNumber = new AtomicInteger(1);
 
     /// @param directory the directory for the files of the authority and of the certificates that it issues
     public TestAuthority(Path directory, String name) {
         this.directory = directory;
         this.name = name;
-        write(name + ".crt", "CERTIFICATE", certificate(name, keys, MAY_ISSUE, Duration.ofDays(1)));
+        write(name + ".crt", "CERTIFICATE", buildCertificate(name, keys, CA_EXTENSION, Duration.ofDays(1)));
     }
 
     /// A certificate and its key, in files.
@@ -82,26 +83,29 @@ public final class TestAuthority {
     ///
     /// @param validity how long the certificate is valid from now; negative for an expired certificate
     public Identity issue(String subject, Duration validity) {
-        return issue(subject, NAMES, validity);
+        return issue(subject, LOCALHOST_EXTENSION, validity);
     }
 
     /// Issues a certificate that no client can use, like those of public authorities. It has no host names.
     public Identity issueOnlyForServers(String subject) {
-        return issue(subject, ONLY_FOR_SERVERS, Duration.ofDays(1));
+        return issue(subject, SERVER_AUTH_EXTENSION, Duration.ofDays(1));
     }
 
     /// Issues a certificate whose list of host names has about this many bytes.
     public Identity issueWithManyNames(String subject, int bytes) {
-        var name = element(0x82, "node.example".getBytes(StandardCharsets.US_ASCII));
-        var names =
-                element(SEQUENCE, Collections.nCopies(bytes / name.length, name).toArray(byte[][]::new));
-        return issue(subject, element(SEQUENCE, ALTERNATIVE_NAMES, element(OCTET_STRING, names)), Duration.ofDays(1));
+        var name = derElement(0x82, "node.example".getBytes(StandardCharsets.US_ASCII));
+        var names = derElement(
+                SEQUENCE, Collections.nCopies(bytes / name.length, name).toArray(byte[][]::new));
+        return issue(
+                subject,
+                derElement(SEQUENCE, ALTERNATIVE_NAMES_OID, derElement(OCTET_STRING, names)),
+                Duration.ofDays(1));
     }
 
     private Identity issue(String subject, byte[] extension, Duration validity) {
-        var own = keys();
+        var own = generateKeyPair();
         return new Identity(
-                write(subject + ".crt", "CERTIFICATE", certificate(subject, own, extension, validity)),
+                write(subject + ".crt", "CERTIFICATE", buildCertificate(subject, own, extension, validity)),
                 write(subject + ".key", "PRIVATE KEY", own.getPrivate().getEncoded()),
                 own.getPrivate());
     }
@@ -109,17 +113,17 @@ public final class TestAuthority {
     /// The TLS context of a client that trusts this authority.
     ///
     /// @param identity the client's certificate; null for none
-    public SSLContext client(@Nullable Identity identity) {
+    public SSLContext clientContext(@Nullable Identity identity) {
         try {
             var trusted = KeyStore.getInstance("PKCS12");
             trusted.load(null, null);
-            trusted.setCertificateEntry("authority", read(certificate()));
+            trusted.setCertificateEntry("authority", readCertificate(certificate()));
             var trust = TrustManagerFactory.getInstance("PKIX");
             trust.init(trusted);
             var own = KeyStore.getInstance("PKCS12");
             own.load(null, null);
             if (identity != null) {
-                var chain = new Certificate[] {read(identity.certificate())};
+                var chain = new Certificate[] {readCertificate(identity.certificate())};
                 own.setKeyEntry("client", identity.privateKey(), new char[0], chain);
             }
             var keyManagers = KeyManagerFactory.getInstance("PKIX");
@@ -132,41 +136,41 @@ public final class TestAuthority {
         }
     }
 
-    private static Certificate read(Path file) throws GeneralSecurityException, IOException {
+    private static Certificate readCertificate(Path file) throws GeneralSecurityException, IOException {
         try (var bytes = Files.newInputStream(file)) {
             return CertificateFactory.getInstance("X.509").generateCertificate(bytes);
         }
     }
 
-    private byte[] certificate(String subject, KeyPair of, byte[] extension, Duration validity) {
+    private byte[] buildCertificate(String subject, KeyPair subjectKeys, byte[] extension, Duration validity) {
         var now = Instant.now();
-        var content = element(
+        var content = derElement(
                 SEQUENCE,
-                element(0xa0, element(INTEGER, new byte[] {2})),
-                element(INTEGER, new byte[] {(byte) serial.getAndIncrement()}),
+                derElement(0xa0, derElement(INTEGER, new byte[] {2})),
+                derElement(INTEGER, new byte[] {(byte) nextSerialNumber.getAndIncrement()}),
                 ECDSA_WITH_SHA256,
-                name(name),
-                element(SEQUENCE, time(now.minus(Duration.ofDays(2))), time(now.plus(validity))),
-                name(subject),
-                of.getPublic().getEncoded(),
-                element(0xa3, element(SEQUENCE, extension)));
-        return element(
+                derName(name),
+                derElement(SEQUENCE, derTime(now.minus(Duration.ofDays(2))), derTime(now.plus(validity))),
+                derName(subject),
+                subjectKeys.getPublic().getEncoded(),
+                derElement(0xa3, derElement(SEQUENCE, extension)));
+        return derElement(
                 SEQUENCE,
                 content,
                 ECDSA_WITH_SHA256,
-                element(BIT_STRING, new byte[1], sign(keys.getPrivate(), content)));
+                derElement(BIT_STRING, new byte[1], sign(keys.getPrivate(), content)));
     }
 
-    private static byte[] name(String commonName) {
-        var value = element(UTF8_STRING, commonName.getBytes(StandardCharsets.UTF_8));
-        return element(SEQUENCE, element(SET, element(SEQUENCE, COMMON_NAME, value)));
+    private static byte[] derName(String commonName) {
+        var value = derElement(UTF8_STRING, commonName.getBytes(StandardCharsets.UTF_8));
+        return derElement(SEQUENCE, derElement(SET, derElement(SEQUENCE, COMMON_NAME_OID, value)));
     }
 
-    private static byte[] time(Instant at) {
-        return element(GENERALIZED_TIME, TIME.format(at).getBytes(StandardCharsets.US_ASCII));
+    private static byte[] derTime(Instant at) {
+        return derElement(GENERALIZED_TIME, TIME_FORMAT.format(at).getBytes(StandardCharsets.US_ASCII));
     }
 
-    private static byte[] element(int type, byte[]... parts) {
+    private static byte[] derElement(int type, byte[]... parts) {
         var content = new ByteArrayOutputStream();
         for (var part : parts) {
             content.writeBytes(part);
@@ -189,7 +193,7 @@ public final class TestAuthority {
         return HexFormat.of().parseHex(digits);
     }
 
-    private static KeyPair keys() {
+    private static KeyPair generateKeyPair() {
         try {
             var generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(256);

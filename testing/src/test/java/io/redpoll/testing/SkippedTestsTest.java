@@ -19,7 +19,7 @@ class SkippedTestsTest {
                 Skipped (needs root):
                     CutTest
                     DiskTest
-                """, SkippedTests.report(LINES));
+                """, SkippedTests.formatReport(LINES));
     }
 
     @Test

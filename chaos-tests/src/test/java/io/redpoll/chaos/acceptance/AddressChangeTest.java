@@ -129,7 +129,7 @@ class AddressChangeTest {
     /// `check` finds all three.
     private static void killMaster(LocalServers servers, List<ClusterServer> nodes) throws InterruptedException {
         var master = awaitMaster(nodes, nodes.getFirst());
-        Await.met(WAIT_MAX, () -> {
+        Await.untilNothingMissing(WAIT_MAX, () -> {
             var secret = servers.directory().resolve("secret").toString();
             var check = Programs.cli(WAIT_MAX, "check", "--cluster-secret-file", secret, master.address());
             return check.code() == 0 ? null : check.output();

@@ -36,7 +36,7 @@ class ClusterSecretTest {
         try {
             assertEquals("OK", Wire.ask(replica, "CONFIG", "SET", "cluster-secret", ""));
             assertEquals("OK", Wire.ask(replica, "CONFIG", "SET", "cluster-secret", "another"));
-            Await.met(Duration.ofMinutes(1), () -> {
+            Await.untilNothingMissing(Duration.ofMinutes(1), () -> {
                 var output = cluster.cli("check").output();
                 boolean isNamed = output.lines()
                         .anyMatch(line -> line.startsWith("[ERR] a failover may be impossible: " + replica.address())

@@ -285,7 +285,7 @@ class ClusterToolTest {
 
     /// The nodes learn of a change a moment after the tool has ended.
     private void awaitCleanCheck() {
-        Await.met(STEP, () -> {
+        Await.untilNothingMissing(STEP, () -> {
             var outcome = run("check", first.address());
             return outcome.code() == 0 && outcome.output().contains("[OK] All 16384 slots covered.")
                     ? null
@@ -295,7 +295,7 @@ class ClusterToolTest {
 
     /// Former owners delete their copies in the background.
     private void awaitKeyCount() {
-        Await.met(STEP, () -> {
+        Await.untilNothingMissing(STEP, () -> {
             long keys = 0;
             for (var master : masters) {
                 keys += assertInstanceOf(Long.class, Wire.ask(master, "DBSIZE"));

@@ -89,7 +89,7 @@ class MonitoringTest {
             client.ask("SET k v");
             client.ask("LPUSH k v");
         }
-        Await.met(LIMIT, () -> {
+        Await.untilNothingMissing(LIMIT, () -> {
             var missing = new TreeSet<>(used);
             for (int port = firstPort; port < firstPort + 4; port++) {
                 missing.removeAll(offered(port));

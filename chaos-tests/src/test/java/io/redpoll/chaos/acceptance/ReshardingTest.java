@@ -40,7 +40,7 @@ class ReshardingTest {
                 counters.stop();
                 written = ALL_KEYS + libraries.keys();
             }
-            Await.met(STEP, () -> {
+            Await.untilNothingMissing(STEP, () -> {
                 long keys = 0;
                 for (var master : cluster.masters()) {
                     keys += assertInstanceOf(Long.class, Wire.ask(master, "DBSIZE"));

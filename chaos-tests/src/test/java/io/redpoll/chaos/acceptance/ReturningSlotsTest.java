@@ -81,7 +81,7 @@ class ReturningSlotsTest {
         assertEquals("OK", Wire.ask(second, "SET", "{k}1", "new"));
 
         // Retried, because redis-cli refuses to begin while a node still has an older map than the others.
-        Await.met(WAIT_MAX, () -> {
+        Await.untilNothingMissing(WAIT_MAX, () -> {
             var outcome = Programs.run(
                     WAIT_MAX,
                     "redis-cli",

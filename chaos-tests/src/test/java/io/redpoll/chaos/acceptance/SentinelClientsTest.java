@@ -96,7 +96,7 @@ class SentinelClientsTest {
     }
 
     private static ClusterServer awaitSuccessor(LocalServers servers, ClusterServer former) {
-        return Await.result("a successor of " + former, () -> {
+        return Await.resultOf("a successor of " + former, () -> {
             for (var node : servers.members(Kind.NODE)) {
                 if (!node.equals(former) && "OK".equals(Wire.ask(node, "SET", "successor", node.name()))) {
                     return node;
@@ -119,7 +119,7 @@ class SentinelClientsTest {
             }
         }
         var mget = Stream.concat(Stream.of("MGET"), writers.keys().stream()).toArray(String[]::new);
-        Await.met(WAIT_MAX, () -> {
+        Await.untilNothingMissing(WAIT_MAX, () -> {
             LockSupport.parkNanos(POLL_NS);
             var values = assertInstanceOf(List.class, Wire.ask(master, mget));
             for (int i = 0; i < values.size(); i++) {
@@ -275,7 +275,7 @@ class SentinelClientsTest {
 
     /// Waits until a sentinel knows the master, both replicas and both other sentinels.
     private static void awaitComplete(ClusterServer sentinel, ClusterServer master) {
-        Await.met(WAIT_MAX, () -> {
+        Await.untilNothingMissing(WAIT_MAX, () -> {
             try (var wire = new Wire(sentinel)) {
                 var address = wire.ask("SENTINEL", "get-master-addr-by-name", "mymaster");
                 if (!List.of(master.host(), "" + master.port()).equals(address)) {

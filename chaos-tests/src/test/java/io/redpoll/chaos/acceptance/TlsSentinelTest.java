@@ -90,7 +90,7 @@ class TlsSentinelTest {
 
     private static RespClient connect(TestAuthority authority, ClusterServer server) throws IOException {
         return new RespClient(authority
-                .client(authority.issue("client"))
+                .clientContext(authority.issue("client"))
                 .getSocketFactory()
                 .createSocket(InetAddress.getLoopbackAddress(), server.port()));
     }

@@ -62,7 +62,7 @@ public final class Breakpoint implements AutoCloseable {
     Breakpoint(int port, Place place) {
         this.place = place;
         // After a debugger has left, the JVM needs a moment to listen again.
-        server = Await.result("the debugger port " + port, () -> attach(port));
+        server = Await.resultOf("the debugger port " + port, () -> attach(port));
         var loading = server.eventRequestManager().createClassPrepareRequest();
         loading.addClassFilter(place.type);
         loading.setSuspendPolicy(EventRequest.SUSPEND_EVENT_THREAD);

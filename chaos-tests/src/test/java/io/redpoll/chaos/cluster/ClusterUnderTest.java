@@ -68,7 +68,7 @@ public interface ClusterUnderTest extends AutoCloseable {
     ///
     /// @throws AssertionError with a description of the problem after the timeout
     default void awaitHealth(Duration within) {
-        Await.met(within, new ClusterState(this)::missingForHealth);
+        Await.untilNothingMissing(within, new ClusterState(this)::missingForHealth);
     }
 
     /// Runs cluster-cli with these arguments and the addresses of the sentinels.

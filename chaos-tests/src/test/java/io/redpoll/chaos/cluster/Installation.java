@@ -151,7 +151,7 @@ public final class Installation implements AutoCloseable {
     ///
     /// @throws AssertionError after a timeout, or as soon as a started script has failed
     public void await(Await.Condition condition) {
-        Await.met(WAIT_MAX, () -> {
+        Await.untilNothingMissing(WAIT_MAX, () -> {
             for (var entry : processesByLog.entrySet()) {
                 var process = entry.getValue();
                 if (!process.isAlive() && !EXPECTED_EXIT_CODES.contains(process.exitValue())) {
@@ -159,7 +159,7 @@ public final class Installation implements AutoCloseable {
                             + entry.getKey().getFileName() + " says:\n" + Files.readString(entry.getKey()));
                 }
             }
-            var missing = condition.missing();
+            var missing = condition.describeMissing();
             if (missing != null) {
                 LockSupport.parkNanos(PAUSE_NS);
             }

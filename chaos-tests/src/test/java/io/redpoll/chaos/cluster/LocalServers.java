@@ -124,7 +124,7 @@ public final class LocalServers implements AutoCloseable {
 
     /// Waits until the nodes are a cluster in which every master has a replica.
     public void awaitHealthyCluster(Duration within) {
-        Await.met(within, () -> ClusterState.missingForHealth(members(Kind.NODE)));
+        Await.untilNothingMissing(within, () -> ClusterState.missingForHealth(members(Kind.NODE)));
     }
 
     /// The lines of all logs that are part of a stack trace, or show a name or an object of Java.

@@ -65,7 +65,7 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     public void awaitAnswer(Duration within) {
-        Await.met(within, () -> {
+        Await.untilNothingMissing(within, () -> {
             if (!isAlive()) {
                 throw new AssertionError(member + " ended by itself; it said:\n" + log());
             }

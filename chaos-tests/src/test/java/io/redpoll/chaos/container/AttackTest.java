@@ -144,7 +144,7 @@ class AttackTest {
 
     private static void awaitReply(Container server, String command, Callable<String> expected) {
         try {
-            Await.met(RECOVERY, () -> {
+            Await.untilNothingMissing(RECOVERY, () -> {
                 var reply = ask(server, command);
                 return reply.equals(expected.call()) ? null : reply + "\n" + ask(server, "INFO memory");
             });

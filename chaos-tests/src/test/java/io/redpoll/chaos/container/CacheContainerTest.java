@@ -43,16 +43,16 @@ class CacheContainerTest {
                 var client = master.client("")) {
             for (int phase = 0; phase < Math.max(minutes, VALUE_BYTES.size()); phase++) {
                 use(client, VALUE_BYTES.get(phase % VALUE_BYTES.size()));
-                System.out.println("resident: " + (client.info("used_memory_rss") >> 20) + " MiB");
+                System.out.println("resident: " + (client.infoNumber("used_memory_rss") >> 20) + " MiB");
             }
-            assertTrue(client.info("evicted_keys") > 0);
+            assertTrue(client.infoNumber("evicted_keys") > 0);
 
             assertEquals("+OK", client.ask("FLUSHALL"));
 
             Await.until(
                     "the memory is returned",
                     Duration.ofMinutes(1),
-                    () -> client.info("allocator_resident") < EMPTY_BYTES_MAX);
+                    () -> client.infoNumber("allocator_resident") < EMPTY_BYTES_MAX);
             replica.assertRuns();
         }
     }
@@ -66,7 +66,7 @@ class CacheContainerTest {
 
     /// Reads random keys, of which half fit, and writes the missing ones, a fifth with a TTL.
     private void use(RespClient client, int valueBytes) throws IOException {
-        long fitting = client.info("maxmemory") / (KEY_BYTES + valueBytes);
+        long fitting = client.infoNumber("maxmemory") / (KEY_BYTES + valueBytes);
         var value = "v".repeat(valueBytes);
         int batch = BATCH_BYTES / valueBytes;
         long endNs = System.nanoTime() + TimeUnit.MINUTES.toNanos(Math.min(1, minutes));

@@ -156,7 +156,7 @@ class ComposeTest {
         compose("up", "--detach", "redis", "prometheus");
         var query = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/api/v1/query?query=redis_up"));
         try (var client = HttpClient.newHttpClient()) {
-            Await.met(Duration.ofMinutes(2), () -> {
+            Await.untilNothingMissing(Duration.ofMinutes(2), () -> {
                 try {
                     var found =
                             client.send(query.build(), BodyHandlers.ofString()).body();
@@ -181,7 +181,7 @@ class ComposeTest {
             for (var service : services) {
                 Docker.output("start", PROJECT + "-" + service + "-1");
             }
-            Await.met(Duration.ofMinutes(2), ComposeTest::missingForCluster);
+            Await.untilNothingMissing(Duration.ofMinutes(2), ComposeTest::missingForCluster);
             System.out.printf("one cluster after %d ms: %s%n", (System.nanoTime() - beganNs) / 1_000_000, services);
             long created = compose("logs")
                     .lines()
@@ -209,7 +209,7 @@ class ComposeTest {
     }
 
     private void awaitSentinel(String question, Predicate<String> isExpected) {
-        Await.met(Duration.ofMinutes(2), () -> {
+        Await.untilNothingMissing(Duration.ofMinutes(2), () -> {
             try (var client = new RespClient(port)) {
                 var reply = client.ask(question);
                 return isExpected.test(reply) ? null : reply;

@@ -34,7 +34,7 @@ record Container(String id, int port) implements AutoCloseable {
     ///
     /// @param password empty for none
     Container awaitServer(String password) {
-        Await.met(START, () -> {
+        Await.untilNothingMissing(START, () -> {
             try (var client = client(password)) {
                 var reply = client.ask("PING");
                 return reply.contains("PONG") ? null : "PING is answered by " + reply + "\n" + log();

@@ -48,7 +48,7 @@ class FullContainerTest {
             var address = master.host();
             try (var replica = start(limitMib, "--replicaof", address, "6379", "--masterauth", "secret")) {
                 overwrite(master, keys);
-                Await.met(Duration.ofMinutes(2), () -> {
+                Await.untilNothingMissing(Duration.ofMinutes(2), () -> {
                     try (var client = replica.client("secret")) {
                         var state = client.ask("INFO replication");
                         return state.contains("master_link_status:up") ? null : state + replica.log() + master.log();
@@ -84,7 +84,7 @@ class FullContainerTest {
 
             try (var client = node.awaitServer("secret").client("secret")) {
                 assertEquals(keys, client.ask("DBSIZE"));
-                assertTrue(client.info("allocator_swapped") > 0);
+                assertTrue(client.infoNumber("allocator_swapped") > 0);
                 assertEquals(":1000", client.ask("HLEN 0"));
                 assertEquals("+OK", client.ask("FLUSHALL"));
                 Await.until("writes are accepted", () -> client.ask("SET k v").equals("+OK"));
@@ -107,8 +107,8 @@ class FullContainerTest {
                 assertEquals(":1", writer.ask("EVAL \"" + fill + "\" 0 " + i));
             }
             writer.ask("CONFIG SET appendonly yes");
-            Await.info(writer, "persistence", "aof_rewrites:1");
-            Await.info(writer, "persistence", "aof_rewrite_in_progress:0");
+            Await.infoContains(writer, "persistence", "aof_rewrites:1");
+            Await.infoContains(writer, "persistence", "aof_rewrite_in_progress:0");
 
             // Which size is the largest that fits depends on the JVM's memory and on the progress of defragmentation.
             var trim = "XADD s ACKED MAXLEN 0 " + (chunks + 1) + "-0 f ";
@@ -157,7 +157,7 @@ class FullContainerTest {
 
             readers.forEach(FullContainerTest::awaitReplyOrEnd);
             assertEquals("$2000", writer.ask("GET count"));
-            assertEquals(0, writer.info("evicted_clients"));
+            assertEquals(0, writer.infoNumber("evicted_clients"));
             replica.assertRuns();
         }
     }

@@ -122,9 +122,9 @@ enum PortAttack implements Attack {
             case PEER_CALLS -> peer(HEARTBEATS, CALLS_MAX, frames -> {});
             case CANCELLED_PEER_CALLS -> peer(WITH_MAPS, 5_000, GrpcFrames::cancel);
             case INCOMPLETE_PEER_MESSAGES ->
-                peer(WITH_MAPS, 2, frames -> frames.prefix(4_000_000).data(new byte[3_000_000]));
+                peer(WITH_MAPS, 2, frames -> frames.messagePrefix(4_000_000).data(new byte[3_000_000]));
             case FRAGMENTED_PEER_MESSAGES ->
-                peer(WITH_MAPS, 2, frames -> frames.prefix(4_000_000).singleBytes(2_000));
+                peer(WITH_MAPS, 2, frames -> frames.messagePrefix(4_000_000).oneByteDataFrames(2_000));
             case EXPANDING_PEER_MESSAGES -> expandingMessages(calls == CALLS_MAX ? 400_000 : 10_000);
             case UNREAD_PEER_REPLIES -> peer(HEARTBEATS, calls, frames -> frames.data(new byte[5 * 500]));
             case BACKUPS ->
@@ -177,7 +177,7 @@ enum PortAttack implements Attack {
                         .build());
         var frames = new GrpcFrames();
         for (int i = 0; i < messages.size(); i++) {
-            frames.call(WITH_MAPS.get(i)).message(messages.get(i).toByteArray());
+            frames.beginCall(WITH_MAPS.get(i)).message(messages.get(i).toByteArray());
         }
         return upgraded(frames);
     }
@@ -185,7 +185,7 @@ enum PortAttack implements Attack {
     private static Step peer(List<String> methods, int calls, Consumer<GrpcFrames> body) {
         var frames = new GrpcFrames();
         for (int i = 0; i < calls; i++) {
-            body.accept(frames.call(methods.get(i % methods.size())));
+            body.accept(frames.beginCall(methods.get(i % methods.size())));
         }
         return upgraded(frames);
     }

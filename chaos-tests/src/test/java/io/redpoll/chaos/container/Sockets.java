@@ -39,7 +39,7 @@ final class Sockets implements AutoCloseable {
         for (var word : words) {
             all.addAll(word instanceof List<?> list ? list : List.of(word));
         }
-        var command = RespCommands.bytes(
+        var command = RespCommands.encodeWords(
                 all.stream().map(word -> latin(word.toString())).toList());
         socket.getOutputStream().write(command);
     }
@@ -47,7 +47,7 @@ final class Sockets implements AutoCloseable {
     /// Like [#send], and waits for the reply. No other reply may be under way.
     static void ask(Socket socket, Object... words) throws IOException {
         send(socket, words);
-        ReplyReader.skip(new BufferedInputStream(socket.getInputStream()));
+        ReplyReader.skipReply(new BufferedInputStream(socket.getInputStream()));
     }
 
     static byte[] latin(String text) {

@@ -68,7 +68,7 @@ final class AppendingWriters implements AutoCloseable {
 
     /// A client that never retries a command. Waits until the seed has told it the slots of the cluster.
     static RedisClusterClient connect(HostAndPort seed) {
-        return Await.result("the slots from " + seed, () -> client(seed, 1));
+        return Await.resultOf("the slots from " + seed, () -> client(seed, 1));
     }
 
     private List<String> lists(String writer) {

@@ -36,7 +36,7 @@ class DrainTest {
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             cluster.start();
             var master = cluster.masterOf(0);
-            var leader = Await.result("one leader", cluster::sentinelLeader);
+            var leader = Await.resultOf("one leader", cluster::sentinelLeader);
             var leaderEnds = threads.submit(() -> cluster.terminate(leader, WAIT_MAX));
             assertEquals(0, cluster.terminate(master, WAIT_MAX));
             assertEquals(0, leaderEnds.get());

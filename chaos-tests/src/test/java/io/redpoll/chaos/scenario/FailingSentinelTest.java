@@ -66,7 +66,7 @@ class FailingSentinelTest {
     }
 
     private static void failOver(Case each, LocalProcesses cluster, VirtualNetwork network) throws Exception {
-        var leader = Await.result("one leader", cluster::sentinelLeader);
+        var leader = Await.resultOf("one leader", cluster::sentinelLeader);
         var sentinel = each.role() == Role.LEADER
                 ? leader
                 : without(cluster.sentinels(), leader).getFirst();

@@ -223,7 +223,7 @@ class InterruptedMigrationsTest {
 
     /// The Raft leader, once all sentinels name the same one.
     private ClusterServer sentinelLeader() {
-        return Await.result("the sentinels to agree on their leader", () -> {
+        return Await.resultOf("the sentinels to agree on their leader", () -> {
             var named = new HashSet<String>();
             for (var sentinel : cluster.sentinels()) {
                 var peers = Wire.ask(sentinel, "SENTINEL", "PEERS");

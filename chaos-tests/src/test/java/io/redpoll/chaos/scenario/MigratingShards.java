@@ -123,7 +123,7 @@ record MigratingShards(ClusterUnderTest cluster) {
     /// Waits until the masters together have this many keys, and each replica as many as its master. Old copies are
     /// deleted in the background.
     void awaitKeys(long expected) {
-        Await.met(WAIT_MAX, () -> {
+        Await.untilNothingMissing(WAIT_MAX, () -> {
             long keys = keys();
             if (keys != expected) {
                 return keys + " keys instead of " + expected;

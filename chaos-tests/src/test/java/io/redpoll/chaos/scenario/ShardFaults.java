@@ -194,7 +194,7 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
 
     /// Waits until the shard can survive the next fault: both replicas have all data on their disks.
     void awaitRecovery() {
-        Await.met(WAIT_MAX, () -> {
+        Await.untilNothingMissing(WAIT_MAX, () -> {
             try (var wire = new Wire(cluster.masterOf(0))) {
                 var replies = Arrays.asList(wire.ask("SET", "recovered", "yes"), wire.ask("WAITAOF", "1", "2", "1000"));
                 return replies.equals(List.of("OK", List.of(1L, 2L))) ? null : "SET and WAITAOF reply " + replies;

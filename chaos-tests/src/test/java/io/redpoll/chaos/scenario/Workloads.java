@@ -56,7 +56,7 @@ final class Workloads implements AutoCloseable {
     /// Waits until each workload has made progress.
     void awaitAnswersOfEach(String when) {
         var before = counts();
-        Await.met(WAIT_MAX, () -> {
+        Await.untilNothingMissing(WAIT_MAX, () -> {
             var now = counts();
             boolean isProgress = IntStream.range(0, now.size()).allMatch(i -> now.get(i) > before.get(i));
             return isProgress ? null : "answers for each workload " + when + ": from " + before + " to " + now;

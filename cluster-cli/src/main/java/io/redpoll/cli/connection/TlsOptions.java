@@ -70,7 +70,7 @@ final class TlsOptions {
         if (certificate == null || key == null) {
             throw new OperatorException("give both --cert and --key, or neither");
         }
-        return withCertificate(certificate, key, authority)::toServers;
+        return withCertificate(certificate, key, authority)::outgoingContext;
     }
 
     /// Like the servers and redis-cli, it does not check the host names in certificates.

@@ -62,7 +62,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         this.bind = bind;
         this.hosts = hosts;
         this.pages = pages;
-        http = new HttpListener(HttpListener.address(bind, port), null, LIMITS, this);
+        http = new HttpListener(HttpListener.bindAddress(bind, port), null, LIMITS, this);
     }
 
     String url() {
@@ -144,7 +144,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
-            if (!exchange.isAnswered()) {
+            if (!exchange.hasResponseBegun()) {
                 send(exchange, 400, error("the request cannot be answered: " + e));
             }
         }
@@ -238,7 +238,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
     }
 
     private static void sendEvent(HttpExchange exchange, String event, JsonNode data) throws IOException {
-        exchange.stream(("event: " + event + "\ndata: " + data + "\n\n").getBytes(StandardCharsets.UTF_8));
+        exchange.writeToStream(("event: " + event + "\ndata: " + data + "\n\n").getBytes(StandardCharsets.UTF_8));
     }
 
     private static void send(HttpExchange exchange, int code, JsonNode json) {

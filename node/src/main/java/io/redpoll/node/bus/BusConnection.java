@@ -47,9 +47,10 @@ final class BusConnection {
     private static final int GROUP_BYTES = GROUP_MESSAGES * 256;
 
     /// The groups of all connections that wait for their loops. Each connection has paid for one further group.
-    private static final HeapAccount QUEUED_GROUPS = HeapBudget.COMMANDS.open(HeapBudget.COMMANDS.bytesMax() / 8);
+    private static final HeapAccount QUEUED_GROUPS =
+            HeapBudget.COMMANDS.openAccount(HeapBudget.COMMANDS.bytesMax() / 8);
 
-    private final HeapAccount heap = HeapBudget.COMMANDS.open();
+    private final HeapAccount heap = HeapBudget.COMMANDS.openAccount();
     private final EventLoop loop = PeerChannels.nextLoop();
     private final String host;
     private final int port;

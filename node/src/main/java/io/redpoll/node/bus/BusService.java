@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 
 /// Receives messages that other nodes publish, for the subscribers on this node.
 public final class BusService extends BusGrpc.BusImplBase {
-    private static final HeapAccount COPIES = HeapBudget.COMMANDS.open();
+    private static final HeapAccount COPIES = HeapBudget.COMMANDS.openAccount();
 
     /// Smaller copies are not charged, so that they are never dropped.
     private static final int CHARGED_BYTES_MIN = 16 << 10;

@@ -22,7 +22,7 @@ final class QueuedPublications {
     private final IdentityHashMap<Publication, Integer> receiverCounts = new IdentityHashMap<>();
 
     QueuedPublications(long bytesMax) {
-        heap = HeapBudget.CLIENTS.open(bytesMax);
+        heap = HeapBudget.CLIENTS.openAccount(bytesMax);
     }
 
     long bytesMax() {

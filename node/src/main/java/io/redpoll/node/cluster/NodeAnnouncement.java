@@ -77,7 +77,7 @@ public final class NodeAnnouncement {
     }
 
     private static String host(ServerConfig server, ClusterConfig cluster, Path directory) throws IOException {
-        var bound = BindAddresses.hosts(server.bind()).getFirst();
+        var bound = BindAddresses.reachableHosts(server.bind()).getFirst();
         if (!WILDCARDS.contains(bound)) {
             return bound;
         }
@@ -101,7 +101,7 @@ public final class NodeAnnouncement {
     /// connecting a datagram socket sends nothing.
     public static String addressTowards(HostAndPort other) throws IOException {
         try (var socket = new DatagramSocket()) {
-            var address = HostLookups.MEMBERS.resolve(other.host()).getFirst();
+            var address = HostLookups.KNOWN_HOSTS.resolve(other.host()).getFirst();
             socket.connect(new InetSocketAddress(address, other.port()));
             return socket.getLocalAddress().getHostAddress();
         }

@@ -37,7 +37,7 @@ public final class ArgumentMemory {
             memory.reserve(
                     call.command().mayAddData ? overhead + COPIES_OF_A_WRITE * bytes : (COPIES_OF_A_WRITE - 1) * bytes);
         } else if (!call.command().has(Flag.FAST)) {
-            MemoryCeiling.poll();
+            MemoryCeiling.measureIfDue();
         }
     }
 

@@ -12,7 +12,7 @@ public final class BackgroundWork {
     /// The approximate heap memory of a virtual thread, a call to another process and a closed session.
     private static final int TASK_BYTES = 16 << 10;
 
-    private static final HeapAccount HEAP = HeapBudget.COMMANDS.open(HeapBudget.COMMANDS.bytesMax() / 8);
+    private static final HeapAccount HEAP = HeapBudget.COMMANDS.openAccount(HeapBudget.COMMANDS.bytesMax() / 8);
 
     private final long bytes;
 

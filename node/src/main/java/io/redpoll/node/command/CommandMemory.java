@@ -54,7 +54,7 @@ public final class CommandMemory {
     }
 
     private final Owner call;
-    private final HeapAccount heap = HeapBudget.COMMANDS.open();
+    private final HeapAccount heap = HeapBudget.COMMANDS.openAccount();
     private final MemoryReservation step = new MemoryReservation(MemoryCeiling.PROCESS);
     private final ForcedReservation forced = new ForcedReservation(MemoryCeiling.PROCESS);
     private long reservedBytes;
@@ -114,7 +114,7 @@ public final class CommandMemory {
     /// For a write that cannot be refused: waits for memory that will soon be free, if this much does not fit.
     public void awaitRoom(long bytes) {
         LargeResults.OF_PROCESS.awaitRoom(bytes);
-        forced.grow(bytes);
+        forced.growTo(bytes);
         call.data().awaitRoom(bytes);
     }
 
@@ -173,7 +173,7 @@ public final class CommandMemory {
 
     /// Keeps other commands from finding the same room for a large allocation, until the next one.
     private void reserveStep(long bytes) {
-        if (!step.tryRenew(bytes)) {
+        if (!step.tryReserveNextStep(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
     }

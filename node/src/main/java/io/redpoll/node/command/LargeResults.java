@@ -48,11 +48,11 @@ final class LargeResults {
 
     /// Waits until no result is left, or until the process has room for the write and for their growth meanwhile.
     void awaitRoom(long bytes) {
-        while (count.get() > 0 && ceiling.spareBytes() < (1L + count.get()) * bytes) {
+        while (count.get() > 0 && ceiling.bytesUntilNearCeiling() < (1L + count.get()) * bytes) {
             stoppedUntilNs = clock.nowNs() + STOP_NS;
             clock.parkNs(this, POLL_NS);
         }
-        if (bytes > QUICK_WRITE_BYTES_MAX && ceiling.spareBytes() < 4 * bytes) {
+        if (bytes > QUICK_WRITE_BYTES_MAX && ceiling.bytesUntilNearCeiling() < 4 * bytes) {
             stoppedUntilNs = clock.nowNs() + STOP_NS;
         }
     }

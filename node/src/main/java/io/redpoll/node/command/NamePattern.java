@@ -22,7 +22,7 @@ public final class NamePattern {
     }
 
     public boolean matches(Slice name) {
-        int result = Glob.compare(pattern, name, ignoresCase, Glob.REPEATED_MAX);
+        int result = Glob.matchAndCountBytes(pattern, name, ignoresCase, Glob.REPEATED_COMPARISONS_MAX);
         compared += Math.abs(result);
         call.expect(compared / BYTES_IN_A_STEP);
         return result > 0;

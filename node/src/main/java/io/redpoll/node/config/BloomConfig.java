@@ -17,7 +17,7 @@ public record BloomConfig(double errorRate, long capacity, long expansion) {
     static final Settings ALL = new Settings();
     static final Setting<Double> ERROR_RATE = ALL.add(
             "bf-error-rate",
-            SettingType.of(BloomConfig::parseErrorRate, rate -> Doubles.withDigits(rate, 15)),
+            SettingType.of(BloomConfig::parseErrorRate, rate -> Doubles.formatWithDigits(rate, 15)),
             DEFAULTS.errorRate);
     static final Setting<Long> INITIAL_SIZE = ALL.longNumber("bf-initial-size", DEFAULTS.capacity, 1, CAPACITY_MAX);
     static final Setting<Long> EXPANSION_FACTOR =

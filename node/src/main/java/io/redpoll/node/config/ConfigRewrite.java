@@ -157,7 +157,8 @@ public final class ConfigRewrite {
         var beside = file.resolveSibling(
                 file.getFileName() + "." + ProcessHandle.current().pid() + ".tmp");
         try {
-            PrivateFiles.createReplacement(beside, file, PrivateFiles.OWNER).close();
+            PrivateFiles.createReplacement(beside, file, PrivateFiles.OWNER_ONLY)
+                    .close();
             try (var channel = FileChannel.open(beside, StandardOpenOption.WRITE);
                     var text = new BufferedOutputStream(Channels.newOutputStream(channel))) {
                 for (var line : lines) {

@@ -111,7 +111,7 @@ public final class TlsDirectives {
     /// Refuses a CONFIG REWRITE if the next start would combine settings or files that do not work together.
     public static void checkNextStart(Config next, TlsContext tls) throws ConfigException {
         try {
-            tls.check(of(next));
+            tls.validate(of(next));
         } catch (TlsException e) {
             throw ConfigRewrite.refusal(String.valueOf(e.getMessage()));
         }

@@ -107,7 +107,7 @@ final class CommandJournaller {
         var copy = new RespWriter(ByteBufAllocator.DEFAULT);
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
             copy.checkGrowth(bytes -> {
-                if (group.size() + bytes > groupBytesMax || !room.tryRenew(COPIES_OF_A_RECORD * bytes)) {
+                if (group.size() + bytes > groupBytesMax || !room.tryReserveNextStep(COPIES_OF_A_RECORD * bytes)) {
                     throw CommandException.NEEDS_TOO_MUCH;
                 }
             });
@@ -226,7 +226,7 @@ final class CommandJournaller {
     /// Keeps room for the journal's copy of the group, which later commands or other clients could take otherwise.
     private void promise(long totalBytes) {
         if (totalBytes != promisedBytes) {
-            MemoryCeiling.PROCESS.promise(totalBytes - promisedBytes);
+            MemoryCeiling.PROCESS.addPromisedBytes(totalBytes - promisedBytes);
             promisedBytes = totalBytes;
         }
     }
@@ -255,7 +255,7 @@ final class CommandJournaller {
         }
         // A replica needs a second copy, besides the one that is promised to the journal.
         // Only clients reserve it: the commands of a master would wait for their own reservation.
-        if (call.session().delegation().origin().caller() == Caller.CLIENT && !groupReservation.tryGrow(bytes)) {
+        if (call.session().delegation().origin().caller() == Caller.CLIENT && !groupReservation.tryGrowTo(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
     }
@@ -277,7 +277,7 @@ final class CommandJournaller {
     /// @return position of its end; 0 if nothing was changed
     long endGroup() {
         grouping = false;
-        groupReservation.grow(promisedBytes); // keeps other clients from the room during the copy
+        groupReservation.forceGrowTo(promisedBytes); // keeps other clients from the room during the copy
         promise(0);
         try (groupReservation) {
             long position = groupCount == 0 ? 0 : append(groupDb, groupSlot, groupCount, group.address(), group.size());

@@ -30,7 +30,7 @@ final class MemoryBackPressure {
             isShort = false;
         } else {
             evictionLimit.followCeiling(nowMs);
-            isShort = MemoryCeiling.PROCESS.isNear()
+            isShort = MemoryCeiling.PROCESS.isNearCeiling()
                     || MemoryCeiling.PROCESS.unreservedBytes() < 0
                     || evictionLimit.isFarExceeded();
         }

@@ -103,7 +103,8 @@ final class TransactionDispatcher {
             long start = requests.start(request);
             int length = (int) (requests.end(request) - start);
             try (queueReservation) {
-                if (session.caller() == Caller.CLIENT && !queueReservation.tryRenew(transaction.growthBytes(length))) {
+                if (session.caller() == Caller.CLIENT
+                        && !queueReservation.tryReserveNextStep(transaction.growthBytes(length))) {
                     throw CommandException.NEEDS_TOO_MUCH;
                 }
                 transaction.add(ByteBufAllocator.DEFAULT, start, length, outer.count());

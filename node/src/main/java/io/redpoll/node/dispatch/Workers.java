@@ -189,7 +189,7 @@ final class Workers implements Offloader, AutoCloseable {
     /// A reply counts towards the limits of its client only when it has reached the event loop, which may be busy.
     private void awaitDelivery() {
         while (undeliveredBytes.get() > UNDELIVERED_BYTES_MAX
-                && MemoryCeiling.PROCESS.isNear()
+                && MemoryCeiling.PROCESS.isNearCeiling()
                 && !threads.isShutdown()) {
             LockSupport.parkNanos(DELIVERY_POLL_NS);
         }

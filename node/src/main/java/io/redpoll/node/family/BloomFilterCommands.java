@@ -376,7 +376,7 @@ public final class BloomFilterCommands implements Family {
                     filter.hashes(),
                     filter.capacity(),
                     filter.items(),
-                    Doubles.withDigits(filter.errorRate(), 6));
+                    Doubles.formatWithDigits(filter.errorRate(), 6));
             call.reply().bulk(line);
         }
     }

@@ -154,7 +154,7 @@ final class Digest {
     /// Formats a score as `printf("%.17g")` does, like Redis 7.0, so that our digests can be compared with those of
     /// Redis.
     private static byte[] text(double score) {
-        return Doubles.withDigits(score, 17).getBytes(StandardCharsets.US_ASCII);
+        return Doubles.formatWithDigits(score, 17).getBytes(StandardCharsets.US_ASCII);
     }
 
     private void expiry(long expiresAtMs) {

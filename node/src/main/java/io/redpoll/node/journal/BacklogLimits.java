@@ -32,7 +32,7 @@ public final class BacklogLimits {
 
     /// How far a replica may be behind; [Long#MAX_VALUE] if there is enough memory.
     public long lagBytesMax() {
-        return lowerIfExhausted(ceiling.isNear() ? ceiling.bytes() / 32 : Long.MAX_VALUE);
+        return lowerIfExhausted(ceiling.isNearCeiling() ? ceiling.bytes() / 32 : Long.MAX_VALUE);
     }
 
     /// Fits the allowed lag of a replica or of the append-only file into the margin, if only that is left.
@@ -46,7 +46,7 @@ public final class BacklogLimits {
         if (!wasNear) {
             nearSinceNs = nowNs;
         }
-        wasNear = ceiling.isNear();
+        wasNear = ceiling.isNearCeiling();
         return wasNear && nowNs - nearSinceNs >= GRACE_NS;
     }
 }

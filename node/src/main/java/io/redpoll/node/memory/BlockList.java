@@ -146,7 +146,7 @@ final class BlockList {
     }
 
     private void release(long span) {
-        assert Memory.freed(span, TRAILER_BYTES);
+        assert Memory.reportFreed(span, TRAILER_BYTES);
         spans.giveBack(span + TRAILER_BYTES - spanBytes, spanBytes);
     }
 
@@ -215,7 +215,7 @@ final class BlockList {
 
     private void start(long span) {
         long trailer = span + spanBytes - TRAILER_BYTES;
-        assert Memory.allocated(trailer, TRAILER_BYTES);
+        assert Memory.reportAllocated(trailer, TRAILER_BYTES);
         Memory.fill(trailer, TRAILER_BYTES, (byte) 0);
         link(trailer);
     }

@@ -35,7 +35,7 @@ public final class SlabCache {
     public long allocate(long bytes) {
         int sizeClass = SizeClass.of(bytes);
         long address = sizeClass >= SizeClass.BLOCK_CLASSES ? slab.pieces().take(sizeClass) : allocateBlock(sizeClass);
-        assert Memory.allocated(address, SizeClass.bytes(sizeClass));
+        assert Memory.reportAllocated(address, SizeClass.bytes(sizeClass));
         return address;
     }
 
@@ -54,7 +54,7 @@ public final class SlabCache {
     /// @param bytes the size that was requested, or any size that rounds to the same block size
     public void free(long address, long bytes) {
         int sizeClass = SizeClass.of(bytes);
-        assert Memory.freed(address, SizeClass.bytes(sizeClass));
+        assert Memory.reportFreed(address, SizeClass.bytes(sizeClass));
         if (sizeClass >= SizeClass.BLOCK_CLASSES) {
             slab.pieces().giveBack(address, sizeClass);
             return;

@@ -105,7 +105,7 @@ public final class Swap {
 
     /// The memory that the files need besides the process: the kernel's objects, and the pages that are being written.
     public long overheadBytes() {
-        return fileCount() == 0 ? 0 : kernelBytes() + MemoryCeiling.LAST_BYTES;
+        return fileCount() == 0 ? 0 : kernelBytes() + MemoryCeiling.EMERGENCY_MARGIN_BYTES;
     }
 
     /// Whether a load is running, and files can hold this many more bytes. Slow.

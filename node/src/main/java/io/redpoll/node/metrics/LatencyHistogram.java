@@ -38,7 +38,7 @@ public final class LatencyHistogram {
     ///
     /// @return null if the process is near its ceiling, because the memory is never freed
     static @Nullable LatencyHistogram offHeap() {
-        if (MemoryCeiling.PROCESS.isNear()) {
+        if (MemoryCeiling.PROCESS.isNearCeiling()) {
             return null;
         }
         return new LatencyHistogram(ByteBuffer.allocateDirect(BUCKETS * Long.BYTES)

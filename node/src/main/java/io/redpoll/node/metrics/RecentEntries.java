@@ -22,7 +22,7 @@ public final class RecentEntries<E> {
 
     private final ToLongFunction<E> textBytes;
     private final Deque<E> entries = new ArrayDeque<>();
-    private final HeapAccount heap = HeapBudget.LOGS.open(BYTES_MAX);
+    private final HeapAccount heap = HeapBudget.LOGS.openAccount(BYTES_MAX);
 
     /// @param textBytes estimates the heap memory of an entry's texts
     public RecentEntries(ToLongFunction<E> textBytes) {

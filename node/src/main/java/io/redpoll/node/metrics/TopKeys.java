@@ -44,7 +44,7 @@ final class TopKeys {
     private final @Nullable Kept[] kept;
 
     /// For the names. A search has two rankings.
-    private final HeapAccount heap = HeapBudget.LOGS.open(RecentEntries.BYTES_MAX / 2);
+    private final HeapAccount heap = HeapBudget.LOGS.openAccount(RecentEntries.BYTES_MAX / 2);
 
     /// @param count how many keys are wanted, at least one
     TopKeys(int count) {

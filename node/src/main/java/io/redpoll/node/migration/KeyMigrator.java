@@ -185,7 +185,7 @@ public final class KeyMigrator implements AutoCloseable {
     private final TlsContext tls;
     private final ScheduledExecutorService timer;
     private final Map<HostAndPort, MigrationTarget> idle = new ConcurrentHashMap<>();
-    private final HeapAccount idleHeap = HeapBudget.MIGRATIONS.open(
+    private final HeapAccount idleHeap = HeapBudget.MIGRATIONS.openAccount(
             Math.min(IDLE_CONNECTIONS_MAX * MigrationTarget.HEAP_BYTES, HeapBudget.MIGRATIONS.bytesMax() / 4));
 
     /// @param tls for connections to other servers

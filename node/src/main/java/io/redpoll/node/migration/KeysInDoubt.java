@@ -42,7 +42,7 @@ final class KeysInDoubt implements AutoCloseable {
     private final ServingState state;
     private final KeysInTransit keysInTransit;
     private final PeerChannels peers;
-    private final HeapAccount heap = HeapBudget.MIGRATIONS.open();
+    private final HeapAccount heap = HeapBudget.MIGRATIONS.openAccount();
     private volatile boolean isClosed;
 
     KeysInDoubt(ServingState state, KeysInTransit keysInTransit, PeerChannels peers) {

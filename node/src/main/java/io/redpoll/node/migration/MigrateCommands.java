@@ -40,7 +40,7 @@ public final class MigrateCommands implements Family {
     private final LongSupplier masterPeriod;
 
     /// Migrations continue if their clients disconnect, so nothing else limits them.
-    private final HeapAccount heap = HeapBudget.MIGRATIONS.open();
+    private final HeapAccount heap = HeapBudget.MIGRATIONS.openAccount();
 
     /// @param masterPeriod supplies the number of this node's period as master
     public MigrateCommands(KeyMigrator migrations, LongSupplier masterPeriod) {

@@ -94,16 +94,16 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     /// Whether the commands for a value of this size are likely to fit. They are often larger than the value.
     boolean hasRoom(long valueBytes) {
         long bytes = 3 * valueBytes + PIECE_BYTES;
-        return fullBytes + bytes <= BYTES_MAX && !ceiling.isNear() && bytes <= ceiling.availableBytes();
+        return fullBytes + bytes <= BYTES_MAX && !ceiling.isNearCeiling() && bytes <= ceiling.availableBytes();
     }
 
     private void requireRoom(long bytes) {
         room.close();
         if ((fullBytes + bytes) / PIECE_BYTES > UNCHECKED_PIECES
                 && (fullBytes > BYTES_MAX
-                        || ceiling.isNear()
+                        || ceiling.isNearCeiling()
                         || bytes > ceiling.availableBytes()
-                        || !room.tryGrow(bytes))) {
+                        || !room.tryGrowTo(bytes))) {
             var reason = "not enough memory to copy a large value";
             throw new UncheckedIOException(reason, new IOException(reason));
         }

@@ -59,7 +59,7 @@ final class SlotChanges implements AutoCloseable {
     private final Queue<Part> parts = new ArrayDeque<>();
     private final BitSet copiedSlots = new BitSet();
     private final Set<byte[]> stale = new TreeSet<>(Arrays::compareUnsigned);
-    private final HeapAccount heap = HeapBudget.MIGRATIONS.open(STALE_BYTES_MAX);
+    private final HeapAccount heap = HeapBudget.MIGRATIONS.openAccount(STALE_BYTES_MAX);
 
     /// The slot that is partly copied: its keys whose hash is below `hashEnd`, unsigned.
     private int partialSlot = -1;

@@ -76,7 +76,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
     private final Semaphore safetyWaits = new Semaphore(SAFETY_WAITS_MAX);
     private final AtomicLong bufferedBytes = new AtomicLong();
-    private final HeapAccount parsedCommands = HeapBudget.COMMANDS.open();
+    private final HeapAccount parsedCommands = HeapBudget.COMMANDS.openAccount();
     private final ServingState state;
     private final Keyspace keyspace;
     private final Journal journal;

@@ -67,7 +67,7 @@ public final class DumpCommands implements Family {
     }
 
     private static void reserve(MemoryReservation reservation, long bytes) {
-        if (!reservation.tryRenew(bytes)) {
+        if (!reservation.tryReserveNextStep(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
     }

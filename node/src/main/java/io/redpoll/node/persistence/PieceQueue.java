@@ -162,7 +162,7 @@ final class PieceQueue implements AutoCloseable {
     /// Reserves the memory for an unusually large piece until it is [added][#add(ByteBuf)]; fails if there is none.
     void reserve(long pieceBytes) {
         boolean isLarge = pieceBytes - MEMORY_BYTES_MIN > stringBytesMax();
-        for (int waitedMs = 0; isLarge && !room.tryRenew(pieceBytes); waitedMs++) {
+        for (int waitedMs = 0; isLarge && !room.tryReserveNextStep(pieceBytes); waitedMs++) {
             if (waitedMs == RESERVATION_WAIT_MS_MAX || !ceiling.hasRoom(pieceBytes)) {
                 throw failure("no memory for a command of %d bytes".formatted(pieceBytes));
             }

@@ -511,7 +511,7 @@ public final class Saver implements AutoCloseable {
             Contents contents, Runnable onSnapshotStart, BooleanSupplier isCancelled) throws IOException {
         var now = config.get();
         var path = TemporaryFile.in(now.directory(), "replica-", "rdb");
-        var file = FileChannel.open(path, UNNAMED, PosixFilePermissions.asFileAttribute(PrivateFiles.OWNER));
+        var file = FileChannel.open(path, UNNAMED, PosixFilePermissions.asFileAttribute(PrivateFiles.OWNER_ONLY));
         boolean isComplete = false;
         try (var rdb = newEncoder(now, contents.version())) {
             var sum = new RdbFileWriter.Checksum(now.checksums());

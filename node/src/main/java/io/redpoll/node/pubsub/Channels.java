@@ -214,7 +214,7 @@ public final class Channels {
 
     private long matchingSteps(int channelBytes) {
         long count = patternCount();
-        long repeatedMax = COMPARED_BYTES_MAX + Glob.REPEATED_MAX + count * REPEATED_BYTES_MAX;
+        long repeatedMax = COMPARED_BYTES_MAX + Glob.REPEATED_COMPARISONS_MAX + count * REPEATED_BYTES_MAX;
         long repeated = Math.min(bytesAfterStars.get() * channelBytes, repeatedMax);
         long ofLongPatterns = Math.max(0, patternBytes.get() - count * BYTES_COMPARED_IN_A_STEP) + repeated;
         return count * (1L + channelBytes / BYTES_COMPARED_IN_A_STEP) + ofLongPatterns / BYTES_COMPARED_IN_A_STEP;
@@ -277,8 +277,8 @@ public final class Channels {
         long pauseAt = Thread.currentThread().isVirtual() ? BYTES_PER_PAUSE : Long.MAX_VALUE;
         try (var buffer = new NameBuffer()) {
             for (var pattern : patterns) {
-                int repeatedMax = compared < COMPARED_BYTES_MAX ? Glob.REPEATED_MAX : REPEATED_BYTES_MAX;
-                int result = Glob.compare(buffer.of(pattern), channel, false, repeatedMax);
+                int repeatedMax = compared < COMPARED_BYTES_MAX ? Glob.REPEATED_COMPARISONS_MAX : REPEATED_BYTES_MAX;
+                int result = Glob.matchAndCountBytes(buffer.of(pattern), channel, false, repeatedMax);
                 compared += Math.abs(result);
                 if (result > 0) {
                     matches.add(pattern);

@@ -16,7 +16,7 @@ final class DeliveryQueue {
     /// The approximate heap memory of a queued message, without its bytes.
     private static final int MESSAGE_HEAP_BYTES = 200;
 
-    private final HeapAccount heap = HeapBudget.CLIENTS.open();
+    private final HeapAccount heap = HeapBudget.CLIENTS.openAccount();
 
     /// Its thread ends when it is idle.
     private final Executor thread = new ThreadPoolExecutor(

@@ -41,7 +41,7 @@ public final class Invalidator {
     private static final int NAME_HEAP_BYTES = 64;
 
     private final Tracking tracking;
-    private final HeapAccount heap = HeapBudget.COMMANDS.open();
+    private final HeapAccount heap = HeapBudget.COMMANDS.openAccount();
     private final TrackingTable.Ids ids = new TrackingTable.Ids();
     private final KeyPositions positions = new KeyPositions();
     private List<Invalidation> ownMessages = new ArrayList<>();

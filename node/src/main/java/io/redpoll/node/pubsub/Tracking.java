@@ -145,7 +145,7 @@ public final class Tracking {
         return ceiling.bytes() > 0
                 && table.bytes() > HARMLESS_BYTES_MAX
                 && (table.bytes() > ceiling.bytes() / MAXMEMORY_DIVISOR
-                        || ceiling.isNear()
+                        || ceiling.isNearCeiling()
                         || ceiling.availableBytes() == 0);
     }
 

@@ -478,7 +478,7 @@ public final class RdbWriter implements AutoCloseable {
             }
         }
         int size = size();
-        BufferTooLongException.check(size + more);
+        BufferTooLongException.throwIfTooLong(size + more);
         growthCheck.accept(Math.max(more, size));
         var held = buffer == null
                 ? GrowingBuffers.allocate(UnpooledByteBufAllocator.DEFAULT, (int) Math.max(initialBytes, more))

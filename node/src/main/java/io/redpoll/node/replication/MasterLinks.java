@@ -41,8 +41,8 @@ final class MasterLinks implements AutoCloseable {
     private final RedisMasters redisMasters;
     private final Lease lease;
     private final DataLossPolicy dataLoss;
-    private final EventLoopGroup replicaLoop =
-            EventLoops.make(1, Thread.ofPlatform().name("master-link").daemon().factory());
+    private final EventLoopGroup replicaLoop = EventLoops.createGroup(
+            1, Thread.ofPlatform().name("master-link").daemon().factory());
 
     private volatile Consumer<Publication> onPublication = publication -> {};
     private volatile @Nullable MasterLink current;

@@ -23,7 +23,7 @@ final class AcceptedCodeQuota implements MemoryQuota {
     /// The whole text may be one string, which the compiler copies so often.
     private static final long COPIES_OF_A_TOKEN = 4;
 
-    private final HeapAccount account = HeapBudget.COMMANDS.open();
+    private final HeapAccount account = HeapBudget.COMMANDS.openAccount();
     private final HeapGrant grant = new HeapGrant();
     private boolean hasRefused;
 

@@ -30,7 +30,7 @@ final class CommandArguments {
             if (bytes > Slice.VALUE_BYTES_MAX) {
                 throw CommandException.TEXT_TOO_LONG;
             }
-            if (!reservation.tryRenew(bytes)) {
+            if (!reservation.tryReserveNextStep(bytes)) {
                 throw CommandException.NEEDS_TOO_MUCH;
             }
         });

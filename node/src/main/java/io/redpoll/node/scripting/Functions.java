@@ -43,7 +43,7 @@ public final class Functions {
     private static final int LIBRARY_HEAP_BYTES = 2048;
     private static final int UNCOUNTED_BYTES_MAX = 1 << 20;
 
-    private final HeapAccount heap = HeapBudget.FUNCTIONS.open();
+    private final HeapAccount heap = HeapBudget.FUNCTIONS.openAccount();
     /// The heap memory of the libraries that were removed during a call, by their locks.
     @GuardedBy("this")
     private final Map<ReentrantLock, Long> removedBytes = new HashMap<>();

@@ -44,7 +44,7 @@ public final class ScriptCache {
     @GuardedBy("this")
     private final Queue<Script> evictionQueue = new ArrayDeque<>();
 
-    private final HeapAccount heap = HeapBudget.SCRIPTS.open(ALL_BYTES_MAX);
+    private final HeapAccount heap = HeapBudget.SCRIPTS.openAccount(ALL_BYTES_MAX);
     private final LongAdder evicted;
 
     /// @param evicted counts the scripts that were removed for newer ones

@@ -26,7 +26,7 @@ final class ScriptQuota implements MemoryQuota {
         LuaCode.compileHotFunctionsWhile(() -> ceiling.availableBytes() >= ceiling.bytes() / 16);
     }
 
-    private final HeapAccount account = HeapBudget.COMMANDS.open();
+    private final HeapAccount account = HeapBudget.COMMANDS.openAccount();
     private final HeapGrant grant = new HeapGrant();
 
     /// When the heap last had no room for this run, and for how long the refusal is repeated; 0 for not at all.
@@ -39,7 +39,7 @@ final class ScriptQuota implements MemoryQuota {
     /// @throws CommandException if it is from a client, and the heap has no room for both copies
     static byte[] copy(Call call, Slice text, int bytesMax) {
         long bytes = 2L * Math.min(text.length(), bytesMax);
-        if (bytes > FREE_BYTES && !call.isFromServer() && !MeasuredHeap.allowsTemporary(bytes)) {
+        if (bytes > FREE_BYTES && !call.isFromServer() && !MeasuredHeap.hasRoomForTemporary(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
         return text.toBytes(bytesMax);

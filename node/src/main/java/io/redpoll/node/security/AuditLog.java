@@ -42,7 +42,7 @@ public final class AuditLog implements AutoCloseable {
 
     private final Clock clock;
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
-    private final HeapAccount heap = HeapBudget.LOGS.open(RecentEntries.BYTES_MAX);
+    private final HeapAccount heap = HeapBudget.LOGS.openAccount(RecentEntries.BYTES_MAX);
     private final AtomicLong droppedLines = new AtomicLong();
     private final @Nullable Thread thread;
 

@@ -66,7 +66,7 @@ final class PatternMatcher {
         if (!trySpend(PATTERN_WORK + pattern.bytes.length / 16)) {
             return false;
         }
-        int compared = Glob.compare(copyOf(pattern), name, false, Glob.REPEATED_MAX);
+        int compared = Glob.matchAndCountBytes(copyOf(pattern), name, false, Glob.REPEATED_COMPARISONS_MAX);
         work += Math.abs((long) compared);
         return compared > 0;
     }

@@ -42,7 +42,7 @@ public final class Users {
 
     private static final CommandTable NO_COMMANDS = CommandTable.of();
 
-    private final HeapAccount heap = HeapBudget.USERS.open(BYTES_MAX);
+    private final HeapAccount heap = HeapBudget.USERS.openAccount(BYTES_MAX);
     private final AclLog log;
     private final BooleanSupplier allowsAllChannels;
     private final AclUser defaultUser;

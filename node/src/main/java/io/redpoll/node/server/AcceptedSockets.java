@@ -43,7 +43,10 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
     private final Queue<Channel> displaceable = new ConcurrentLinkedQueue<>();
 
     AcceptedSockets(Runnable onRefusal) {
-        this(FileDescriptors.MAX, HeapBudget.CLIENTS.open(HeapBudget.CLIENTS.bytesMax() / 4), onRefusal);
+        this(
+                FileDescriptors.OPEN_FILES_MAX,
+                HeapBudget.CLIENTS.openAccount(HeapBudget.CLIENTS.bytesMax() / 4),
+                onRefusal);
         initializeSocketClasses();
     }
 

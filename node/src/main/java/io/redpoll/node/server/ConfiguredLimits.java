@@ -21,7 +21,7 @@ public final class ConfiguredLimits implements ServerLimits {
     private static final int DESCRIPTORS_RESERVED = 400;
 
     private final int clientsMaxByDescriptors =
-            Math.clamp(FileDescriptors.MAX - DESCRIPTORS_RESERVED, 1, Integer.MAX_VALUE);
+            Math.clamp(FileDescriptors.OPEN_FILES_MAX - DESCRIPTORS_RESERVED, 1, Integer.MAX_VALUE);
     private volatile ServerConfig server;
 
     private final KeyspaceConfig keyspace;
@@ -40,7 +40,7 @@ public final class ConfiguredLimits implements ServerLimits {
                     new Object[] {
                         Integer.toString(server.clientsMax()),
                         Integer.toString(clientsMaxByDescriptors),
-                        Long.toString(FileDescriptors.MAX)
+                        Long.toString(FileDescriptors.OPEN_FILES_MAX)
                     });
             server = ServerConfig.reduceClients(config, clientsMaxByDescriptors);
         }

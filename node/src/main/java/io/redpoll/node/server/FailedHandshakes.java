@@ -37,7 +37,7 @@ final class FailedHandshakes {
             // load balancers do that as a health check
             LOG.log(Level.FINE, "{0} disconnected during the TLS handshake", address);
         } else {
-            refusals.refused(address.getHostAddress(), "the TLS handshake failed: " + reason(cause));
+            refusals.recordRefusal(address.getHostAddress(), "the TLS handshake failed: " + reason(cause));
         }
     }
 

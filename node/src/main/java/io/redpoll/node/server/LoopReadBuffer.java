@@ -68,7 +68,7 @@ final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
                     hasPeerClosed = true;
                     return Unpooled.EMPTY_BUFFER;
                 }
-                MemoryCeiling.poll();
+                MemoryCeiling.measureIfDue();
                 return (isLarge ? LARGE_OF_LOOP : OF_LOOP).get().lend(allocator);
             }
 

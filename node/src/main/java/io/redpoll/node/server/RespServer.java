@@ -74,8 +74,9 @@ public final class RespServer implements AutoCloseable {
         this.loops = HandoffEventLoop.group(
                 loopCount,
                 Thread.ofPlatform().name("loop-", 0).factory(),
-                EventLoops.transport(() -> new BusyPolling(limits::busyPollUs, MonotonicClock.SYSTEM)));
-        this.acceptor = EventLoops.make(1, Thread.ofPlatform().name("acceptor").factory());
+                EventLoops.fastestTransport(() -> new BusyPolling(limits::busyPollUs, MonotonicClock.SYSTEM)));
+        this.acceptor =
+                EventLoops.createGroup(1, Thread.ofPlatform().name("acceptor").factory());
         var handshakes = new TlsHandshakes(tls, limits, sessions, MemoryCeiling.PROCESS, this::serve);
         Consumer<Channel> plain = channel -> {
             keepAlive(channel);

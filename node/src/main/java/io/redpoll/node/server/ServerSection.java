@@ -74,7 +74,7 @@ public final class ServerSection implements InfoSection {
                 .line("gcc_version", "0.0.0")
                 .line("java_version", property("java.version"))
                 .line("process_id", ProcessHandle.current().pid())
-                .line("process_supervised", ServiceManager.isSystemd(supervised) ? "systemd" : "no")
+                .line("process_supervised", ServiceManager.isSupervisedBySystemd(supervised) ? "systemd" : "no")
                 .line("run_id", runId)
                 .line("tcp_port", port.getAsInt())
                 .line("server_time_usec", us)

@@ -85,7 +85,7 @@ final class TlsHandshakes {
     private final Sessions sessions;
     private final BiConsumer<Channel, User> serve;
     private final MemoryCeiling ceiling;
-    private final HeapAccount heap = HeapBudget.CLIENTS.open(HeapBudget.CLIENTS.bytesMax() / 2);
+    private final HeapAccount heap = HeapBudget.CLIENTS.openAccount(HeapBudget.CLIENTS.bytesMax() / 2);
     private final AtomicInteger sessionCount = new AtomicInteger();
     private final FailedHandshakes failures = new FailedHandshakes();
     private final Map<EventLoop, ClientHelloQueue> hellos = new ConcurrentHashMap<>();

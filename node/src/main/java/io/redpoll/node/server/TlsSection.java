@@ -28,7 +28,7 @@ public final class TlsSection implements InfoSection {
     @Override
     public void write(InfoLines to) {
         long nowMs = clock.nowMs();
-        var all = tls.certificatesIfAny();
+        var all = tls.certificatesOrNull();
         write("server", all == null ? null : all.server().chain().getFirst(), nowMs, to);
         write("client", all == null ? null : all.client().chain().getFirst(), nowMs, to);
         write("ca", all == null ? null : first(all.authorities()), nowMs, to);

@@ -38,7 +38,7 @@ final class UnixSocketBudget {
 
     /// Closed connections outlast their server, which a sentinel replaces when it leaves a cluster.
     static final UnixSocketBudget PROCESS = new UnixSocketBudget(
-            MemoryCeiling.LIMIT_BYTES / MEMORY_SHARE, AcceptedSockets.descriptorLimit(FileDescriptors.MAX));
+            MemoryCeiling.LIMIT_BYTES / MEMORY_SHARE, AcceptedSockets.descriptorLimit(FileDescriptors.OPEN_FILES_MAX));
 
     private final long bytesMax;
     private final long descriptorLimit;
@@ -106,7 +106,7 @@ final class UnixSocketBudget {
 
     @GuardedBy("this")
     private void releaseOrKeep(Socket duplicate) {
-        if (SocketBuffers.unreadByPeer(duplicate) > 0) {
+        if (SocketBuffers.bytesUnreadByPeer(duplicate) > 0) {
             closed.add(duplicate);
             if (!isCheckScheduled) {
                 isCheckScheduled = true;

@@ -134,7 +134,7 @@ public final class ClientBudget {
     private long closingHeldBytes;
 
     /// Connections, what they hold, and the messages in their mailboxes.
-    private final HeapAccount heap = HeapBudget.CLIENTS.open();
+    private final HeapAccount heap = HeapBudget.CLIENTS.openAccount();
 
     private final AtomicLong uncheckedBytes = new AtomicLong();
 
@@ -352,13 +352,13 @@ public final class ClientBudget {
     }
 
     private void enforceBufferLimit() {
-        if (!hasRoom(0) || MemoryCeiling.PROCESS.isNear()) {
+        if (!hasRoom(0) || MemoryCeiling.PROCESS.isNearCeiling()) {
             closeLargest(buffersMax(totalCountedBytes()), true);
         }
         if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES)) {
             closeIfBuffersKeepTooMuch();
         }
-        SocketEviction.check();
+        SocketEviction.evictIfNeeded();
         if (sessions.size() > CONNECTIONS_IN_RESERVE_MAX) {
             closeIfHeapIsExhausted();
         }

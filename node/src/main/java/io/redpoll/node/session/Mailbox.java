@@ -190,7 +190,8 @@ public final class Mailbox {
         int bytes = chunk.writerIndex() + message.bytes();
         boolean isLong = message.bytes() > CHUNK_BYTES;
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
-            if (budget != null && ((isLong && !budget.takesReply(session, bytes)) || !room.tryRenew(message.bytes()))) {
+            if (budget != null
+                    && ((isLong && !budget.takesReply(session, bytes)) || !room.tryReserveNextStep(message.bytes()))) {
                 return null;
             }
             var out = isLong ? GrowingBuffers.resize(chunk, bytes) : chunk.ensureWritable(message.bytes());

@@ -149,6 +149,7 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     }
 
     private boolean tryReserve(long bytes) {
-        return replyStart == NO_COMMAND || reservation.tryRenew(bytes - reply.size() - ClientBudget.EMERGENCY_BYTES);
+        return replyStart == NO_COMMAND
+                || reservation.tryReserveNextStep(bytes - reply.size() - ClientBudget.EMERGENCY_BYTES);
     }
 }

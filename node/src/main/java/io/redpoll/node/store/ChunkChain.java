@@ -361,7 +361,7 @@ final class ChunkChain {
     ///
     /// @param withPrevious whether to look at the previous neighbour instead of the next one
     void compact(long chunk, boolean withPrevious) {
-        boolean isShortOfMemory = MemoryCeiling.PROCESS.isNear() || MemoryCeiling.PROCESS.isOverbooked();
+        boolean isShortOfMemory = MemoryCeiling.PROCESS.isNearCeiling() || MemoryCeiling.PROCESS.isOverbooked();
         long other = withPrevious ? ListChunk.previous(chunk) : ListChunk.next(chunk);
         if (fitTogether(chunk, other, bytesMax / (isShortOfMemory ? NEARLY_EMPTY_FACTOR : 2))) {
             long joined = withPrevious ? join(other, chunk) : join(chunk, other);

@@ -125,7 +125,7 @@ public final class Defragmenter implements AutoCloseable {
         keyspace.evictionLimit().countFreeSpace(wasteLeftBytes);
         boolean hasMoreWaste = slab.wasted() - wasteLeftBytes >= config.defrag().ignoreBytes();
         if (isSleeping
-                && (hasMoreWaste || MemoryCeiling.PROCESS.isNear() || System.nanoTime() - sleepsUntilNs >= 0)
+                && (hasMoreWaste || MemoryCeiling.PROCESS.isNearCeiling() || System.nanoTime() - sleepsUntilNs >= 0)
                 && isDue()) {
             LockSupport.unpark(thread);
         }
@@ -166,8 +166,8 @@ public final class Defragmenter implements AutoCloseable {
     private synchronized void compactAfterReplay(Keyspace loaded, Runnable releaseReplayCaches) {
         replayWasteLeftBytes = Math.min(replayWasteLeftBytes, slab.wasted());
         long beganNs = System.nanoTime();
-        boolean mayRun =
-                beganNs - replayPausesUntilNs >= 0 || (wasReplayRoundWorthwhile && MemoryCeiling.PROCESS.isNear());
+        boolean mayRun = beganNs - replayPausesUntilNs >= 0
+                || (wasReplayRoundWorthwhile && MemoryCeiling.PROCESS.isNearCeiling());
         if (needsRound(replayWasteLeftBytes) && mayRun) {
             releaseReplayCaches.run();
             wasReplayRoundWorthwhile = round(loaded, true);
@@ -183,7 +183,7 @@ public final class Defragmenter implements AutoCloseable {
         var ceiling = MemoryCeiling.PROCESS;
         if (!ceiling.hasRoom(ceiling.bytes() / 4)
                 && hasNewWaste(wasteLeftBytes)
-                && (ceiling.isNear() || slab.wasted() > Math.max(ceiling.roomBytes(), slab.used() / 4))) {
+                && (ceiling.isNearCeiling() || slab.wasted() > Math.max(ceiling.roomBytes(), slab.used() / 4))) {
             compactNewWaste();
         }
     }
@@ -216,7 +216,7 @@ public final class Defragmenter implements AutoCloseable {
                 LockSupport.park(this);
                 isSleeping = false;
                 boolean isForced = isPurging && config.defrag().active();
-                if (isPurging || MemoryCeiling.PROCESS.isNear()) {
+                if (isPurging || MemoryCeiling.PROCESS.isNearCeiling()) {
                     keyspace.trimEmptyDatabases();
                 }
                 isPurging = false;
@@ -238,7 +238,7 @@ public final class Defragmenter implements AutoCloseable {
     /// Whether the process has little memory left, or less than is wasted. Defragmentation then runs without pauses,
     /// whatever is configured, because writes would soon be refused.
     private boolean isUrgent() {
-        return MemoryCeiling.PROCESS.isNear() || !MemoryCeiling.PROCESS.hasRoom(slab.wasted());
+        return MemoryCeiling.PROCESS.isNearCeiling() || !MemoryCeiling.PROCESS.hasRoom(slab.wasted());
     }
 
     /// Empties some regions; returns whether that freed enough memory.

@@ -91,7 +91,7 @@ final class Eviction {
                 failures = 0;
                 wasLockedBriefly = false;
                 evicted++;
-                if (keyBytes > KEY_BYTES_MAX && MemoryCeiling.PROCESS.isNear()) {
+                if (keyBytes > KEY_BYTES_MAX && MemoryCeiling.PROCESS.isNearCeiling()) {
                     break;
                 }
                 boolean mayBeLate = evicted % EVICTED_AT_ONCE == 0 || table.isSnapshotRunning(); // which copies values

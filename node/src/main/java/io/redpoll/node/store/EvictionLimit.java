@@ -74,7 +74,7 @@ public final class EvictionLimit {
         if (FITTING_BYTES_MAX == NONE) {
             return; // a ceiling that is derived from maxmemory always has room for the data
         }
-        long room = MemoryCeiling.PROCESS.spareBytes();
+        long room = MemoryCeiling.PROCESS.bytesUntilNearCeiling();
         if (room != seenRoomBytes || shortage.isShort()) {
             seenRoomBytes = room;
             long available = slab.reserved() + room;

@@ -31,7 +31,7 @@ final class Reclaimer {
     private static final long QUEUE_BYTES_MAX = Math.min(8 << 20, HeapBudget.COMMANDS.bytesMax() / 16);
 
     private final Slab slab;
-    private final HeapAccount heap = HeapBudget.COMMANDS.open(QUEUE_BYTES_MAX);
+    private final HeapAccount heap = HeapBudget.COMMANDS.openAccount(QUEUE_BYTES_MAX);
     /// Number of values in all tasks that have not ended; each task counts as at least one.
     private final AtomicLong pending = new AtomicLong();
 
@@ -66,7 +66,7 @@ final class Reclaimer {
 
     /// Waits until the process has room for this many bytes, or until nothing is left to free.
     void awaitRoom(long bytes) {
-        while (pending.get() > 0 && MemoryCeiling.PROCESS.spareBytes() < bytes) {
+        while (pending.get() > 0 && MemoryCeiling.PROCESS.bytesUntilNearCeiling() < bytes) {
             LockSupport.parkNanos(this, POLL_NS);
         }
     }

@@ -151,7 +151,7 @@ class BusTest {
             assertEquals(":0", publisher.read());
             assertEquals("[$message, $news, $" + i + "]", listener.read());
         }
-        Await.info(publisher, "cluster", "cluster_bus_links:2");
+        Await.infoContains(publisher, "cluster", "cluster_bus_links:2");
         assertTrue(peer(OTHER).ask("INFO cluster").contains("cluster_bus_links:0"), "it has published nothing");
     }
 
@@ -192,7 +192,7 @@ class BusTest {
         var back = listener(OTHER, "SUBSCRIBE news", "[$subscribe, $news, :1]");
         Await.until("a message arrives", () -> {
             publisher.ask("PUBLISH news again");
-            return !back.isSilent(100);
+            return !back.isSilentFor(100);
         });
         assertEquals("[$message, $news, $again]", back.read());
     }
@@ -201,12 +201,12 @@ class BusTest {
     void messagesAreDroppedWhileTheHeapHasNoRoomForAConnection() throws IOException {
         var subscriber = listener(OTHER, "SUBSCRIBE news", "[$subscribe, $news, :1]");
         var publisher = peer(MASTER);
-        var heap = HeapBudget.COMMANDS.open();
+        var heap = HeapBudget.COMMANDS.openAccount();
         heap.charge(heap.bytesMax());
         try {
             Await.until("a message is dropped", () -> {
                 publisher.ask("PUBLISH news early");
-                return publisher.info("cluster_bus_messages_dropped") > 0;
+                return publisher.infoNumber("cluster_bus_messages_dropped") > 0;
             });
         } finally {
             heap.release(heap.bytesMax());
@@ -226,7 +226,7 @@ class BusTest {
         var publisher = peer(MASTER);
         publisher.ask("PUBLISH news first");
         subscriber.read();
-        Await.info(publisher, "cluster", "cluster_bus_links:2");
+        Await.infoContains(publisher, "cluster", "cluster_bus_links:2");
         long before = HeapBudget.COMMANDS.usedBytes();
         var busy = new CompletableFuture<@Nullable Void>();
         PeerChannels.nextLoop().parent().forEach(loop -> loop.execute(busy::join));

@@ -116,7 +116,7 @@ class KeyspaceObserverTest {
         try (var node = start();
                 var blocked = new RespClient(node.port())) {
             blocked.send("BLMOVE from to LEFT LEFT 0");
-            Await.info(node.client, "clients", "blocked_clients:1");
+            Await.infoContains(node.client, "clients", "blocked_clients:1");
             node.run("RPUSH from a");
             assertEquals("$a", blocked.read());
             node.assertMirrorIsExact();
@@ -164,7 +164,7 @@ class KeyspaceObserverTest {
     void mirrorFollowsEviction() throws IOException {
         try (var node = start("--maxmemory", "1mb", "--maxmemory-policy", "allkeys-random")) {
             node.run("DEBUG POPULATE 1000 key 2000\nCONFIG SET maxmemory 0");
-            assertNotEquals(0, node.client.info("evicted_keys"));
+            assertNotEquals(0, node.client.infoNumber("evicted_keys"));
             node.assertMirrorIsExact();
         }
     }
@@ -204,8 +204,8 @@ class KeyspaceObserverTest {
     void mirrorHasKeysOfAppendOnlyFileAfterRestart() throws IOException {
         try (var node = start("--appendonly", "yes")) {
             node.run(WRITES + "BGREWRITEAOF");
-            Await.info(node.client, "persistence", "aof_rewrites:1");
-            Await.info(node.client, "persistence", "aof_rewrite_in_progress:0");
+            Await.infoContains(node.client, "persistence", "aof_rewrites:1");
+            Await.infoContains(node.client, "persistence", "aof_rewrite_in_progress:0");
             node.run("DEL string\nSET after rewrite\nSWAPDB 1 2");
         }
         try (var node = start("--appendonly", "yes")) {
@@ -220,7 +220,7 @@ class KeyspaceObserverTest {
                 var replica = new MirroredNode(Files.createDirectory(directory.resolve("replica")))) {
             master.run(WRITES);
             replica.run("SET outdated key\nREPLICAOF 127.0.0.1 " + master.port());
-            Await.info(replica.client, "replication", "master_link_status:up");
+            Await.infoContains(replica.client, "replication", "master_link_status:up");
             replica.assertMirrorIsExact();
             assertEquals(master.keysInMirror(), replica.keysInMirror());
 
@@ -285,7 +285,7 @@ class KeyspaceObserverTest {
         void awaitExpiry() throws IOException {
             Await.until(
                     "the key and both fields have expired",
-                    () -> client.info("expired_keys") == 1 && client.info("expired_subkeys") == 2);
+                    () -> client.infoNumber("expired_keys") == 1 && client.infoNumber("expired_subkeys") == 2);
             run("DEBUG DIGEST"); // waits for the slot locks of the last sweep
         }
 

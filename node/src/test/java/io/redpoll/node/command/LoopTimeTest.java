@@ -311,7 +311,7 @@ class LoopTimeTest {
             if (i > 0) {
                 restore(peer, call);
             }
-            long receivingNs = 1_000_000L * RespCommands.bytes(call).length / BYTES_IN_A_MS;
+            long receivingNs = 1_000_000L * RespCommands.encodeWords(call).length / BYTES_IN_A_MS;
             leastNs = Math.min(leastNs, withoutReplies(peer, loop, () -> send(peer, call, form)) - receivingNs);
         }
         return leastNs;
@@ -319,11 +319,11 @@ class LoopTimeTest {
 
     private static void send(RespClient peer, List<byte[]> call, Form form) throws IOException {
         switch (form) {
-            case ALONE -> peer.sendRaw(RespCommands.bytes(call));
+            case ALONE -> peer.sendRaw(RespCommands.encodeWords(call));
             case TRANSACTION -> {
                 peer.send("MULTI");
                 peer.send("SET written before");
-                peer.sendRaw(RespCommands.bytes(call));
+                peer.sendRaw(RespCommands.encodeWords(call));
                 peer.send("EXEC");
             }
             case SCRIPT -> {
@@ -332,7 +332,7 @@ class LoopTimeTest {
                     words.add(word.getBytes(StandardCharsets.US_ASCII));
                 }
                 words.addAll(call);
-                peer.sendRaw(RespCommands.bytes(words));
+                peer.sendRaw(RespCommands.encodeWords(words));
             }
         }
     }

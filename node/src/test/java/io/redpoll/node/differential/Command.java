@@ -49,7 +49,8 @@ record Command(List<String> words) {
     @Override
     public String toString() {
         return words.stream()
-                .map(word -> word.isEmpty() ? "\"\"" : Reply.printable(word).replace(" ", "\\x20"))
+                .map(word ->
+                        word.isEmpty() ? "\"\"" : Reply.escapeUnprintable(word).replace(" ", "\\x20"))
                 .collect(joining(" "));
     }
 }

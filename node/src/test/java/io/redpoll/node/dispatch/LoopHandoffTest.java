@@ -103,11 +103,11 @@ class LoopHandoffTest {
         slow.ask("SUBSCRIBE news");
         begin(slow, SCRIPT + "k end");
         other.ask("CLIENT KILL ID " + id);
-        long before = other.info("mem_heap_clients");
+        long before = other.infoNumber("mem_heap_clients");
 
         other.ask("PUBLISH news " + "x".repeat(1_000_000));
 
-        long grown = other.info("mem_heap_clients") - before;
+        long grown = other.infoNumber("mem_heap_clients") - before;
         listener.ask("SUBSCRIBE end");
         assertTrue(grown < 500_000, grown + " bytes");
     }
@@ -151,8 +151,8 @@ class LoopHandoffTest {
         slow.send("EXEC");
 
         Await.until("it runs", () -> !other.ask("CLIENT LIST").contains("cmd=sort_ro"));
-        assertTrue(slow.isSilent(1));
-        slow.skip();
+        assertTrue(slow.isSilentFor(1));
+        slow.skipReply();
     }
 
     @Test

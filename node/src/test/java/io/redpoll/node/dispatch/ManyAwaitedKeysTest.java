@@ -24,7 +24,7 @@ class ManyAwaitedKeysTest {
             var keys = IntStream.range(0, STREAMS).mapToObj(i -> " s" + i).collect(Collectors.joining());
             first.send("XREAD BLOCK 0 STREAMS" + keys + " 5-0".repeat(STREAMS));
             second.send("XREAD BLOCK 0 STREAMS" + keys + " 5-0".repeat(STREAMS));
-            Await.info(writer, "clients", "blocked_clients:2");
+            Await.infoContains(writer, "clients", "blocked_clients:2");
 
             writer.ask("MULTI");
             for (int i = 0; i < STREAMS; i++) {
@@ -45,7 +45,7 @@ class ManyAwaitedKeysTest {
             peer.ask("EVAL \"for i=1," + STREAMS + " do redis.call('XADD', 's' .. i, '1-0', 'f', 'v') end\" 0");
             var keys = IntStream.rangeClosed(1, STREAMS).mapToObj(i -> " s" + i).collect(Collectors.joining());
             reader.send("XREAD BLOCK 0 STREAMS" + keys + " 5-0".repeat(STREAMS));
-            Await.info(peer, "clients", "blocked_clients:1");
+            Await.infoContains(peer, "clients", "blocked_clients:1");
             peer.ask("CONFIG RESETSTAT");
 
             // Each retry that opens a stream is a hit. The two commands run in one turn of the event loop.

@@ -235,7 +235,7 @@ public final class ModelNode implements AutoCloseable {
         remember(words);
         var reply = run(words);
         try (var in = new ByteBufInputStream(reply)) {
-            return new ReplyReader(in, StandardCharsets.ISO_8859_1).next();
+            return new ReplyReader(in, StandardCharsets.ISO_8859_1).readAsText();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } finally {

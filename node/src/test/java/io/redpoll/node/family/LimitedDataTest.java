@@ -83,7 +83,7 @@ class LimitedDataTest {
 
         for (var reader : readers) {
             try (reader) {
-                reader.skip();
+                reader.skipReply();
             }
         }
     }
@@ -101,8 +101,8 @@ class LimitedDataTest {
             }
             int streams = 5_000;
             eval(reader, "for i = 1, " + streams + " do r('COPY', 0, i) end");
-            long before = reader.info("master_repl_offset");
-            long roomBytes = reader.info("mem_ceiling") - reader.info("used_memory_rss");
+            long before = reader.infoNumber("master_repl_offset");
+            long roomBytes = reader.infoNumber("mem_ceiling") - reader.infoNumber("used_memory_rss");
 
             String reply;
             do { // until the largest read that is accepted
@@ -114,7 +114,7 @@ class LimitedDataTest {
             } while (reply.startsWith("-OOM"));
 
             assertTrue(reply.contains("[$" + streams + ", [[$1-0"), "the last stream is read");
-            long recordBytes = reader.info("master_repl_offset") - before;
+            long recordBytes = reader.infoNumber("master_repl_offset") - before;
             assertTrue(2 * recordBytes < roomBytes, "the journal copies a record of " + recordBytes + " bytes");
         }
     }
@@ -140,7 +140,7 @@ class LimitedDataTest {
         try (var master = NodeProcess.limitedTo(1024, directory);
                 var writer = new RespClient(master.port)) {
             client.ask("REPLICAOF 127.0.0.1 " + master.port);
-            Await.info(client, "replication", "master_link_status:up");
+            Await.infoContains(client, "replication", "master_link_status:up");
             node.signal("STOP");
             for (int bytes = 120_000; bytes > 40_000; bytes -= bytes / 7) {
                 var loop = " for i = 1, 3e7 / n do ";

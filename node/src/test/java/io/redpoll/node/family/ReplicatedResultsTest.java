@@ -40,7 +40,7 @@ class ReplicatedResultsTest {
                 writer.ask(command);
             }
             reader.ask("REPLICAOF 127.0.0.1 " + master.port());
-            Await.info(reader, "replication", "master_link_status:up");
+            Await.infoContains(reader, "replication", "master_link_status:up");
 
             writer.ask(write);
 

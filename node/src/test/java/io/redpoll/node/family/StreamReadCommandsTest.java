@@ -307,12 +307,12 @@ class StreamReadCommandsTest {
                 blocked.add(new RespClient(node.port()));
                 blocked.getLast().send("XREAD BLOCK 0 STREAMS s 0");
             }
-            Await.until("all are blocked", () -> client.info("blocked_clients") == blocked.size());
+            Await.until("all are blocked", () -> client.infoNumber("blocked_clients") == blocked.size());
 
             client.sendInline("RENAME big s\r\nINFO clients");
             assertEquals("+OK", client.read());
             assertTrue(client.read().contains("total_blocking_keys:1"));
-            Await.until("all are served", Duration.ofMinutes(1), () -> client.info("blocked_clients") == 0);
+            Await.until("all are served", Duration.ofMinutes(1), () -> client.infoNumber("blocked_clients") == 0);
         } finally {
             for (var client : blocked) {
                 client.close();

@@ -110,7 +110,7 @@ class AofWithRedisTest {
                     .redirectOutput(directory.resolve("redis.log").toFile())
                     .start();
             try {
-                var socket = Await.result("a connection to redis-server", () -> connect(port));
+                var socket = Await.resultOf("a connection to redis-server", () -> connect(port));
                 client = new RespClient(socket, StandardCharsets.UTF_8, 20_000);
                 Await.until(
                         "redis-server to load its files", () -> !call("PING").startsWith("-LOADING"));

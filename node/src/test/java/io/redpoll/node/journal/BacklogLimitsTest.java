@@ -43,11 +43,11 @@ class BacklogLimitsTest {
     @Test
     void backlogTakesOnlyFreeMemory() {
         append(1_500, 100_000);
-        assertFalse(ceiling.isNear());
+        assertFalse(ceiling.isNearCeiling());
         assertTrue(journal.end() - journal.heldFrom() > 80 * MIB);
         otherBytes = 80 * MIB;
         journal.trim(0);
-        assertFalse(ceiling.isNear());
+        assertFalse(ceiling.isNearCeiling());
     }
 
     @Test

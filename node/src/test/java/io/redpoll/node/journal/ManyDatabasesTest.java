@@ -67,15 +67,15 @@ class ManyDatabasesTest {
                 var writer = new RespClient(master.port());
                 var reader = new RespClient(replica.port())) {
             reader.ask("REPLICAOF 127.0.0.1 " + master.port());
-            Await.info(reader, "replication", "master_link_status:up");
-            long fullSyncs = writer.info("sync_full");
+            Await.infoContains(reader, "replication", "master_link_status:up");
+            long fullSyncs = writer.infoNumber("sync_full");
             for (int database : DATABASES) {
                 writer.ask("SELECT " + database);
                 writer.ask("SET k 1");
                 reader.ask("SELECT " + database);
                 Await.until("the write arrives", () -> reader.ask("GET k").equals("$1"));
             }
-            assertEquals(fullSyncs, writer.info("sync_full"));
+            assertEquals(fullSyncs, writer.infoNumber("sync_full"));
         }
     }
 

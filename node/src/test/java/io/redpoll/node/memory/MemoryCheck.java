@@ -10,7 +10,7 @@ public final class MemoryCheck implements AfterEachCallback {
     private static final LiveBlocks BLOCKS = new LiveBlocks();
 
     static {
-        Memory.check(BLOCKS);
+        Memory.setChecker(BLOCKS);
     }
 
     /// An invalid access on another thread fails the test, too.

@@ -133,7 +133,7 @@ class MigrateCommandsTest {
                         writer.ask(commands[i]);
                     }
                     writer.send(commands[commands.length - 1]);
-                    assertTrue(writer.isSilent(50));
+                    assertTrue(writer.isSilentFor(50));
                 }
             };
             migrateWhile(change, 10_000);
@@ -151,7 +151,7 @@ class MigrateCommandsTest {
         try (var observer = new RespClient(node.port())) {
             Relay.Action expire = () -> {
                 if (there.ask("EXISTS k").equals(":1")) {
-                    Await.info(observer, "stats", "expired_subkeys:1");
+                    Await.infoContains(observer, "stats", "expired_subkeys:1");
                 }
             };
             migrateWhile(expire, 60_000);
@@ -349,7 +349,7 @@ class MigrateCommandsTest {
     void migrateIsRefusedWhileItsHeapBudgetIsFull() throws IOException {
         here.ask("SET key value");
         var command = "MIGRATE 127.0.0.1 " + other.port() + " key 0 10000 AUTH secret";
-        var heap = HeapBudget.MIGRATIONS.open();
+        var heap = HeapBudget.MIGRATIONS.openAccount();
         heap.charge(heap.bytesMax());
         try {
             assertEquals("-ERR too many keys are being migrated, try again later", here.ask(command));

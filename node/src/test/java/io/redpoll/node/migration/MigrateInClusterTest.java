@@ -123,7 +123,7 @@ class MigrateInClusterTest {
                     other.ask(read);
                 } else {
                     other.send(read);
-                    assertTrue(other.isSilent(50));
+                    assertTrue(other.isSilentFor(50));
                 }
             }
         };
@@ -146,7 +146,7 @@ class MigrateInClusterTest {
             slow.send(quick + "long");
             Await.until("it runs", () -> cluster.atSource.ask("FUNCTION KILL").startsWith("-BUSY"));
             other.send("EVAL \"return redis.call('APPEND', KEYS[1], 'more')\" 1 {k}1");
-            assertTrue(other.isSilent(200));
+            assertTrue(other.isSilentFor(200));
 
             assertEquals("+OK", cluster.atSource.ask("MIGRATE 127.0.0.1 " + cluster.target.port() + " {k}1 0 10000"));
             assertEquals("+OK", cluster.atSource.ask("SCRIPT KILL"));

@@ -78,7 +78,7 @@ class SlotReceiverTest {
 
             cluster.commitTransfer();
 
-            Await.info(cluster.atTarget, "stats", "expired_keys:1");
+            Await.infoContains(cluster.atTarget, "stats", "expired_keys:1");
             channel.shutdownNow();
         }
     }
@@ -110,7 +110,7 @@ class SlotReceiverTest {
             var channel = channelToTarget(cluster);
             assertEquals("+OK", cluster.atTarget.ask("CLIENT PAUSE 600000 WRITE"));
             begin(cluster, channel, new LinkedBlockingQueue<>()).onNext(commands("LLEN {k}", "RPUSH {k} old"));
-            Await.info(cluster.atTarget, "stats", "keyspace_misses:1");
+            Await.infoContains(cluster.atTarget, "stats", "keyspace_misses:1");
 
             var answers = new LinkedBlockingQueue<SlotsReceived>();
             begin(cluster, channel, answers).onNext(commands("RPUSH {k} new", "LMOVE {k} {k}moved LEFT LEFT"));
@@ -200,7 +200,7 @@ class SlotReceiverTest {
             begin(cluster, channel, answers).onNext(commands(failing));
 
             assertEquals("ERR no such key", refusal(answers));
-            assertTrue(cluster.atTarget.info("total_error_replies") < failing.length);
+            assertTrue(cluster.atTarget.infoNumber("total_error_replies") < failing.length);
             channel.shutdownNow();
         }
     }
@@ -357,7 +357,7 @@ class SlotReceiverTest {
             begin(cluster, channel, answers).onNext(commands("SETRANGE {k} 300000000 x"));
 
             assertNotEquals("", refusal(answers));
-            assertTrue(cluster.atTarget.info("used_memory") < 10 << 20);
+            assertTrue(cluster.atTarget.infoNumber("used_memory") < 10 << 20);
             channel.shutdownNow();
         }
     }

@@ -120,7 +120,7 @@ class WritesDuringMigrationTest {
         var id = reader.ask("CLIENT ID").substring(1);
         reader.send("EXISTS " + key);
         Await.until("commands on " + key + " wait", () -> {
-            if (reader.isSilent(1)) {
+            if (reader.isSilentFor(1)) {
                 return cluster.atSource.ask("CLIENT LIST ID " + id).contains("flags=b");
             }
             reader.read();

@@ -63,7 +63,7 @@ class AofUpgradeTest {
                 var peer = new RespClient(node.port())) {
             peer.ask("SET key value");
             peer.ask("CONFIG SET appendonly yes");
-            Await.info(peer, "persistence", "aof_rewrites:1");
+            Await.infoContains(peer, "persistence", "aof_rewrites:1");
             peer.ask("SET later value");
         }
         var files = directory.resolve("appendonlydir");

@@ -74,7 +74,7 @@ class DiskReserveTest {
 
         Server replica(String directives) throws IOException {
             var replica = new Server("--replicaof 127.0.0.1 " + node.port() + " " + directives);
-            Await.info(replica.client, "replication", "master_link_status:up");
+            Await.infoContains(replica.client, "replication", "master_link_status:up");
             Await.until("the replica has its file", () -> {
                 var info = replica.client.ask("INFO persistence");
                 return info.contains("aof_rewrite_in_progress:0") && !info.contains("aof_durable_offset:0");
@@ -86,12 +86,12 @@ class DiskReserveTest {
         void fill(RespClient master) throws IOException {
             takeAllRoom();
             assertEquals("+OK", master.ask("SET last accepted"));
-            Await.info(client, "persistence", "aof_last_write_status:err");
+            Await.infoContains(client, "persistence", "aof_last_write_status:err");
         }
 
         /// Waits for earlier records, such as that of the first epoch, so that they do not meet the full disk.
         void takeAllRoom() {
-            Await.info(client, "persistence", "aof_buffer_length:0");
+            Await.infoContains(client, "persistence", "aof_buffer_length:0");
             disk.room(0);
         }
 
@@ -138,13 +138,13 @@ class DiskReserveTest {
         assertEquals("$accepted", client.ask("EVAL \"return redis.call('GET','last')\" 0"));
         assertEquals("+OK", client.ask("CONFIG SET maxmemory 1 maxmemory-policy allkeys-lru"));
         assertEquals("$accepted", client.ask("GET last"), "an eviction is a write");
-        Await.info(client, "persistence", "aof_buffer_length:0");
+        Await.infoContains(client, "persistence", "aof_buffer_length:0");
         assertTrue(server.log().contains("accepted"));
 
         assertEquals("+OK", client.ask("CONFIG SET maxmemory 0"));
         server.makeRoom();
         awaitWrites(client);
-        Await.info(client, "persistence", "aof_last_write_status:ok");
+        Await.infoContains(client, "persistence", "aof_last_write_status:ok");
     }
 
     @Test
@@ -153,12 +153,12 @@ class DiskReserveTest {
         var writer = server.connect();
         server.takeAllRoom();
         writer.send("SET large " + LARGE);
-        Await.info(server.client, "persistence", "aof_last_write_status:err");
+        Await.infoContains(server.client, "persistence", "aof_last_write_status:err");
         assertEquals("$nil", server.client.ask("GET other"));
-        assertTrue(writer.isSilent(50));
+        assertTrue(writer.isSilentFor(50));
 
         server.client.ask("BGREWRITEAOF");
-        Await.info(server.client, "persistence", "aof_last_bgrewrite_status:err");
+        Await.infoContains(server.client, "persistence", "aof_last_bgrewrite_status:err");
         server.makeRoom();
         assertEquals("+OK", writer.read());
         awaitWrites(writer);
@@ -175,7 +175,7 @@ class DiskReserveTest {
         for (int i = 0; i < 30; i++) {
             server.disk.room(0);
             assertTrue(server.client.ask("BGREWRITEAOF").startsWith("+"));
-            Await.info(server.client, "persistence", "aof_rewrite_in_progress:0\\r\\naof_rewrite_scheduled:0");
+            Await.infoContains(server.client, "persistence", "aof_rewrite_in_progress:0\\r\\naof_rewrite_scheduled:0");
         }
 
         server.makeRoom();
@@ -191,19 +191,19 @@ class DiskReserveTest {
         var server = new Server("");
         assertEquals("+OK", server.client.ask("SET large " + LARGE));
         assertEquals("+OK", server.client.ask("CONFIG SET rdbcompression no"));
-        Await.info(server.client, "persistence", "aof_buffer_length:0");
+        Await.infoContains(server.client, "persistence", "aof_buffer_length:0");
         server.disk.room(1 << 20);
 
         int attempts = 0;
         while (attempts < 150 && server.client.ask("BGREWRITEAOF").startsWith("+")) {
             attempts++;
-            Await.info(server.client, "persistence", "aof_rewrite_in_progress:0\\r\\naof_rewrite_scheduled:0");
+            Await.infoContains(server.client, "persistence", "aof_rewrite_in_progress:0\\r\\naof_rewrite_scheduled:0");
         }
 
         assertTrue(attempts > 100 && attempts < 150, attempts + " attempts");
         server.makeRoom();
         Await.until("it is accepted", () -> server.client.ask("BGREWRITEAOF").startsWith("+"));
-        Await.info(server.client, "persistence", "aof_last_bgrewrite_status:ok");
+        Await.infoContains(server.client, "persistence", "aof_last_bgrewrite_status:ok");
     }
 
     @Test
@@ -212,7 +212,7 @@ class DiskReserveTest {
         var writer = server.connect();
         server.takeAllRoom();
         writer.send("SET large " + LARGE);
-        Await.info(server.client, "persistence", "aof_last_write_status:err");
+        Await.infoContains(server.client, "persistence", "aof_last_write_status:err");
         assertEquals("+OK", server.client.ask("CONFIG SET appendonly no"));
         assertEquals("+OK", writer.read());
         assertEquals("+OK", writer.ask("SET next 1"));
@@ -235,7 +235,7 @@ class DiskReserveTest {
                 .getGranted());
 
         replica.makeRoom();
-        Await.info(replica.client, "persistence", "aof_last_write_status:ok");
+        Await.infoContains(replica.client, "persistence", "aof_last_write_status:ok");
         Await.until("the file has it", () -> replica.log().contains(LARGE));
     }
 
@@ -248,7 +248,7 @@ class DiskReserveTest {
         for (long bytes = 0; bytes < FileProgress.LAG_BYTES_MAX + 3L * LARGE.length(); bytes += LARGE.length()) {
             assertEquals("+OK", master.client.ask("SET large " + LARGE));
         }
-        Await.info(replica.client, "replication", "master_link_status:down");
+        Await.infoContains(replica.client, "replication", "master_link_status:down");
         assertEquals("$accepted", replica.client.ask("GET last"));
         assertEquals("+OK", master.client.ask("SET next 1"));
         replica.makeRoom();

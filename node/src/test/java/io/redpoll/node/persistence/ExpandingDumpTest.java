@@ -155,7 +155,7 @@ class ExpandingDumpTest {
 
     @Test
     void streamEntryNeedsTheHeapOfItsXadd() {
-        var others = HeapBudget.COMMANDS.open();
+        var others = HeapBudget.COMMANDS.openAccount();
         others.charge(others.bytesMax() - ENTRIES);
         try (var node = new ModelNode()) {
             var reply = node.ask("RESTORE", "k", "0", streamWithManyFields());

@@ -60,7 +60,7 @@ class FullDiskTest {
             writes.awaitSome(Integer.MAX_VALUE);
             writes.close();
             assertTrue(String.valueOf(writes.refusal()).contains(NO_SPACE), writes.refusal());
-            Await.info(peer, "persistence", "aof_buffer_length:0");
+            Await.infoContains(peer, "persistence", "aof_buffer_length:0");
             assertEquals("$nil", peer.ask("GET other"));
             assertTrue(node.log().contains("The disk is full"), node.log());
             assertFalse(node.log().contains("\tat "), node.log());
@@ -87,7 +87,7 @@ class FullDiskTest {
                 peer.ask("SETRANGE large:" + i + " 100000 x");
             }
             assertEquals("+Background saving started", peer.ask("BGSAVE"));
-            Await.info(peer, "persistence", "rdb_last_bgsave_status:err");
+            Await.infoContains(peer, "persistence", "rdb_last_bgsave_status:err");
             assertTrue(node.log().contains("Error saving DB on disk: No space left on device"), node.log());
             assertTrue(peer.ask("SET key new").startsWith("-MISCONF"));
             assertEquals("$old", peer.ask("GET key"));

@@ -35,7 +35,7 @@ class HostNameTest {
                         "--replicaof",
                         "redis_master " + master.port);
                 var peer = new RespClient(replica.port)) {
-            Await.info(peer, "replication", "master_link_status:up");
+            Await.infoContains(peer, "replication", "master_link_status:up");
             assertTrue(peer.ask("INFO replication").contains("master_host:redis_master"));
         }
     }

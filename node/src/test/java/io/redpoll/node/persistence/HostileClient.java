@@ -91,7 +91,7 @@ final class HostileClient implements Runnable, AutoCloseable {
             out.flush();
             sent.addAndGet(batch.size());
             for (int reply = 0; reads && reply < batch.size(); reply++) {
-                ReplyReader.skip(in);
+                ReplyReader.skipReply(in);
             }
         }
     }

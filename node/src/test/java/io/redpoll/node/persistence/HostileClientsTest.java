@@ -204,8 +204,8 @@ class HostileClientsTest {
             Await.until(
                     "the last script ends", SCRIPT_ENDS, () -> peer.ask("PING").equals("+PONG"));
             // A digest locks all slots while it reads every value, which would keep the replica from catching up.
-            long offset = peer.info("master_repl_offset");
-            Await.until("the replica has caught up", () -> other.info("master_repl_offset") >= offset);
+            long offset = peer.infoNumber("master_repl_offset");
+            Await.until("the replica has caught up", () -> other.infoNumber("master_repl_offset") >= offset);
             try {
                 Await.until("the same data on the replica", () -> digest(peer).equals(digest(other)));
             } catch (AssertionError e) {

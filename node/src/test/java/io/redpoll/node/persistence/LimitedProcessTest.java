@@ -99,7 +99,7 @@ class LimitedProcessTest {
 
         for (int i = 1; i <= 40; i++) {
             connect().sendInline("GET large\r\nQUIT");
-            Await.info(client, "commandstats", "cmdstat_get:calls=" + i + ",");
+            Await.infoContains(client, "commandstats", "cmdstat_get:calls=" + i + ",");
         }
     }
 
@@ -107,11 +107,11 @@ class LimitedProcessTest {
     void readsAddLittleToTheRecordOfAScript() throws IOException {
         var loop = "EVAL \"local k = string.rep('k', 1e5) for i = 1, 100 do redis.call('%s) end\" 0";
         client.ask(loop.formatted("PFADD', k .. i, 1"));
-        long before = client.info("master_repl_offset");
+        long before = client.infoNumber("master_repl_offset");
 
         assertEquals("$nil", client.ask(loop.formatted("PFCOUNT', k .. i")));
 
-        assertTrue(client.info("master_repl_offset") - before < 2_000_000);
+        assertTrue(client.infoNumber("master_repl_offset") - before < 2_000_000);
     }
 
     @ParameterizedTest
@@ -122,11 +122,11 @@ class LimitedProcessTest {
                 + " redis.call('RPUSH', 'list', i) redis.call('SET', k .. i, 1, 'PX', 1) end\" 0");
         client.ask("SET last 1 PX 1");
         Await.until("the keys have expired", () -> client.ask("EXISTS last").equals(":0"));
-        long before = client.info("master_repl_offset");
+        long before = client.infoNumber("master_repl_offset");
 
         assertTrue(client.ask(sort + " " + "k".repeat(60_000) + "*").contains("$100"));
 
-        assertTrue(client.info("master_repl_offset") - before < 2_000_000);
+        assertTrue(client.infoNumber("master_repl_offset") - before < 2_000_000);
     }
 
     @Test
@@ -157,11 +157,11 @@ class LimitedProcessTest {
         client.ask(
                 "CLIENT TRACKING ON BCAST REDIRECT " + target.ask("CLIENT ID").substring(1));
         target.sendInline("GET large\r\nQUIT");
-        Await.info(client, "commandstats", "cmdstat_quit:calls=1,");
+        Await.infoContains(client, "commandstats", "cmdstat_quit:calls=1,");
 
         client.ask("SET k 1");
 
-        target.skip();
+        target.skipReply();
         assertEquals("+OK", target.read());
         assertEquals("(closed)", target.read());
     }
@@ -196,7 +196,7 @@ class LimitedProcessTest {
         client.ask("CONFIG SET slowlog-log-slower-than 0");
         var blocked = connect();
         blocked.send("BLPOP list" + (" " + "k".repeat(50_000)).repeat(100) + " 0");
-        Await.info(client, "clients", "blocked_clients:1");
+        Await.infoContains(client, "clients", "blocked_clients:1");
 
         client.ask("RPUSH list x");
 
@@ -210,12 +210,12 @@ class LimitedProcessTest {
         client.ask("EVAL \"for i = 1, 20000 do redis.call('XADD', 's', i, 'f', 'v') end\" 0");
         client.ask("XGROUP CREATE s g $");
         client.ask("RENAME s " + key);
-        long before = client.info("master_repl_offset");
+        long before = client.infoNumber("master_repl_offset");
 
         var reply = client.ask("XREADGROUP GROUP g new BLOCK 10 STREAMS " + key + " >");
 
         assertTrue(reply.startsWith("-ERR"), reply);
-        assertTrue(client.info("master_repl_offset") - before < 2L * key.length());
+        assertTrue(client.infoNumber("master_repl_offset") - before < 2L * key.length());
         assertFalse(node.log().contains("half-way"));
     }
 
@@ -332,9 +332,9 @@ class LimitedProcessTest {
         for (int i = 0; i < 400; i++) {
             connect().sendInline("XREAD BLOCK 0 STREAMS s $");
         }
-        Await.info(client, "clients", "blocked_clients:400");
+        Await.infoContains(client, "clients", "blocked_clients:400");
         connect().sendInline("EVAL \"redis.call('XADD', KEYS[1], '*', 'f', string.rep('x', 9e5))\" 1 s");
-        Await.info(client, "clients", "blocked_clients:0");
+        Await.infoContains(client, "clients", "blocked_clients:0");
     }
 
     @Test
@@ -443,7 +443,7 @@ class LimitedProcessTest {
 
         node.signal("CONT");
 
-        Await.info(client, "commandstats", "cmdstat_get:calls=1200,");
+        Await.infoContains(client, "commandstats", "cmdstat_get:calls=1200,");
     }
 
     /// With a replica, the replies of all woken clients wait for the end of the event loop's turn.
@@ -452,15 +452,15 @@ class LimitedProcessTest {
         int count = 900;
         client.ask("SETRANGE large 900000 x");
         try (var _ = new NodeProcess(other, "--replicaof", "127.0.0.1 " + node.port)) {
-            Await.info(client, "replication", "state=online");
+            Await.infoContains(client, "replication", "state=online");
             for (int i = 0; i < count; i++) {
                 connect().sendInline("BLPOP list 0\r\nCLIENT REPLY SKIP\r\nGET large");
             }
-            Await.info(client, "clients", "blocked_clients:" + count);
+            Await.infoContains(client, "clients", "blocked_clients:" + count);
 
             client.ask("RPUSH list" + " x".repeat(count));
 
-            Await.info(client, "clients", "blocked_clients:0");
+            Await.infoContains(client, "clients", "blocked_clients:0");
         }
     }
 

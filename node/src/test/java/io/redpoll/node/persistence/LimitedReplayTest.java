@@ -43,7 +43,7 @@ class LimitedReplayTest {
                 var replica = NodeProcess.limitedTo(LIMIT_MIB, other, "--replicaof", "127.0.0.1 " + master.port);
                 var writer = new RespClient(master.port);
                 var reader = new RespClient(replica.port)) {
-            Await.info(reader, "replication", "master_link_status:up");
+            Await.infoContains(reader, "replication", "master_link_status:up");
             writer.ask("EVAL \"local t = {} for i = 1, 1000 do t[i] = '' end"
                     + " for i = 1, 2200 do redis.call('MSET', unpack(t)) redis.call('INCR', 'n') end\" 0");
             writer.ask("EVAL \"redis.call('RPUSH', 'l', string.rep('x', 5e5))"
@@ -78,7 +78,7 @@ class LimitedReplayTest {
             client.ask("EVAL \"for i = 1, 25000 do redis.call('SADD', 's', i)"
                     + " redis.call('GEOADD', 'g', 1, 1, i) end\" 0");
             client.send(write);
-            client.skip();
+            client.skipReply();
         }
         try (var lines = Files.lines(directory.resolve("appendonlydir/appendonly.aof.1.incr.aof"))) {
             assertTrue(lines.noneMatch(line -> line.startsWith("*") && Integer.parseInt(line.substring(1)) > 20_000));
@@ -159,7 +159,7 @@ class LimitedReplayTest {
 
         try (var master = startMaster();
                 var client = new RespClient(master.port)) {
-            long walks = client.info("active_defrag_misses") / members / copies;
+            long walks = client.infoNumber("active_defrag_misses") / members / copies;
             assertTrue(walks < cycles / 10, walks + " walks");
         }
     }
@@ -198,7 +198,7 @@ class LimitedReplayTest {
 
         try (var master = startMaster();
                 var client = new RespClient(master.port)) {
-            long swappedBytes = client.info("allocator_swapped");
+            long swappedBytes = client.infoNumber("allocator_swapped");
             assertTrue(swappedBytes < 80_000_000, swappedBytes + " bytes");
         }
     }
@@ -396,7 +396,7 @@ class LimitedReplayTest {
                 var client = new RespClient(master.port)) {
             assertEquals("$nil", client.ask("RANDOMKEY"));
             assertEquals("+OK", client.ask("SET other 1 PX 1"));
-            Await.until("the other key has expired", () -> client.info("expired_keys") > 0);
+            Await.until("the other key has expired", () -> client.infoNumber("expired_keys") > 0);
 
             assertEquals(":1", client.ask("DBSIZE"));
             assertTrue(master.peakMib() < LIMIT_MIB);
@@ -465,7 +465,7 @@ class LimitedReplayTest {
 
             assertEquals(":1", client.ask("DEL k"));
 
-            Await.info(client, "memory", "allocator_swapped:0");
+            Await.infoContains(client, "memory", "allocator_swapped:0");
             assertEquals(":1000001", client.ask("SETRANGE k 1000000 x"));
         }
     }
@@ -491,7 +491,7 @@ class LimitedReplayTest {
                 var replica = NodeProcess.limitedTo(3 * LIMIT_MIB, other, "--replicaof", "127.0.0.1 " + master.port);
                 var writer = new RespClient(master.port);
                 var reader = new RespClient(replica.port)) {
-            Await.info(reader, "replication", "master_link_status:up");
+            Await.infoContains(reader, "replication", "master_link_status:up");
             int bytes = 180 << 20;
             writer.sendRaw(("*5\r\n$3\r\nSET\r\n$1\r\nk\r\n$" + bytes + "\r\n").getBytes(US_ASCII));
             writer.sendRaw(new byte[bytes]);

@@ -61,7 +61,7 @@ class MemoryAttacksTest {
             var subscriber = connect();
             subscriber.send("PSUBSCRIBE" + repeat(500, n -> " " + "?".repeat(n) + "*"));
             for (int reply = 0; reply < 500; reply++) {
-                subscriber.skip();
+                subscriber.skipReply();
             }
         }
 
@@ -105,11 +105,11 @@ class MemoryAttacksTest {
         for (int i = 0; i < 200; i++) {
             connect().send("XREAD BLOCK 0 STREAMS stream $");
         }
-        Await.info(attacker, "clients", "blocked_clients:200");
+        Await.infoContains(attacker, "clients", "blocked_clients:200");
 
         assertEquals("$1-0", attacker.ask("XADD stream 1-0 field " + "x".repeat(10_000_000)));
 
-        Await.info(attacker, "clients", "blocked_clients:0");
+        Await.infoContains(attacker, "clients", "blocked_clients:0");
         assertTrue(node.peakMib() < 1000, node.peakMib() + " MiB");
     }
 
@@ -222,7 +222,7 @@ class MemoryAttacksTest {
     }
 
     private long usedMemory() throws IOException {
-        return connect().info("used_memory");
+        return connect().infoNumber("used_memory");
     }
 
     private static String repeat(int count, IntFunction<String> text) {

@@ -66,7 +66,7 @@ class ProcessCeilingTest {
 
             assertTrue(node.peakMib() < 2 * 100 + 1024, node.peakMib() + " MiB");
             client.ask("CONFIG SET maxmemory 0");
-            assertEquals(0, client.info("mem_ceiling"));
+            assertEquals(0, client.infoNumber("mem_ceiling"));
         }
     }
 
@@ -76,14 +76,14 @@ class ProcessCeilingTest {
         try (var node = start();
                 var client = new RespClient(node.port)) {
             client.ask("CONFIG SET maxmemory 64mb");
-            long ceiling = client.info("mem_ceiling");
+            long ceiling = client.infoNumber("mem_ceiling");
 
             for (int i = 0; i < 4; i++) {
                 client.ask("EVAL \"redis.call('DEL', 'none') redis.call('SETRANGE', KEYS[1], 4e7, 'x')\" 1 " + i);
             }
 
-            assertTrue(client.info("used_memory") > 2 * (64 << 20));
-            assertEquals(ceiling, client.info("mem_ceiling"));
+            assertTrue(client.infoNumber("used_memory") > 2 * (64 << 20));
+            assertEquals(ceiling, client.infoNumber("mem_ceiling"));
         }
     }
 
@@ -109,14 +109,14 @@ class ProcessCeilingTest {
                 var client = new RespClient(node.port)) {
             client.ask("SETRANGE large 500000 x");
             requestWithoutReading(node, client, 60);
-            assertEquals(0, client.info("evicted_clients"));
+            assertEquals(0, client.infoNumber("evicted_clients"));
 
             reportSocketBytes(200_000_000);
 
-            Await.until("half of the clients are closed", () -> client.info("evicted_clients") >= 30);
+            Await.until("half of the clients are closed", () -> client.infoNumber("evicted_clients") >= 30);
             assertThrows(IOException.class, () -> {
                 for (var slow : slowClients) {
-                    slow.skip();
+                    slow.skipReply();
                 }
             });
         }
@@ -146,7 +146,7 @@ class ProcessCeilingTest {
             }
 
             assertEquals("+OK", client.read());
-            Await.until("the event loop closes them", () -> client.info("evicted_clients") > 66);
+            Await.until("the event loop closes them", () -> client.infoNumber("evicted_clients") > 66);
         }
     }
 
@@ -175,8 +175,8 @@ class ProcessCeilingTest {
                 clients.add(SocketChannel.open(address));
             }
 
-            Await.until("some are refused", () -> client.info("rejected_connections") > 0);
-            assertTrue(client.info("connected_clients") > 1000);
+            Await.until("some are refused", () -> client.infoNumber("rejected_connections") > 0);
+            assertTrue(client.infoNumber("connected_clients") > 1000);
         } finally {
             for (var client : clients) {
                 client.close();
@@ -196,8 +196,8 @@ class ProcessCeilingTest {
             while (clients.size() < 2000) {
                 clients.add(quitWithoutReading(node));
             }
-            Await.info(client, "commandstats", "cmdstat_quit:calls=2000,");
-            Await.until("all are closed", () -> client.info("connected_clients") == 1);
+            Await.infoContains(client, "commandstats", "cmdstat_quit:calls=2000,");
+            Await.until("all are closed", () -> client.infoNumber("connected_clients") == 1);
 
             long orphans = sockets(node.port, FIN_WAIT_1);
 
@@ -295,7 +295,7 @@ class ProcessCeilingTest {
         for (int i = 1; i <= count; i++) {
             slowClients.add(new RespClient(node.port));
             slowClients.getLast().send("GET large");
-            Await.info(observer, "commandstats", "cmdstat_get:calls=" + i + ",");
+            Await.infoContains(observer, "commandstats", "cmdstat_get:calls=" + i + ",");
         }
     }
 }

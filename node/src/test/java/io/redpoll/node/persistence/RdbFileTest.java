@@ -129,7 +129,7 @@ class RdbFileTest {
             for (int i = 0; i < 3 * KEYS; i++) {
                 peer.read();
             }
-            Await.info(peer, "persistence", "rdb_saves:1");
+            Await.infoContains(peer, "persistence", "rdb_saves:1");
             assertTrue(peer.ask("INFO persistence").contains("rdb_last_bgsave_status:ok"));
         }
         try (var node = node();
@@ -153,7 +153,7 @@ class RdbFileTest {
             peer.ask("BGSAVE");
             peer.ask("FLUSHALL");
             peer.ask("SET one 1");
-            Await.info(peer, "persistence", "rdb_bgsave_in_progress:0");
+            Await.infoContains(peer, "persistence", "rdb_bgsave_in_progress:0");
             assertEquals("+OK", peer.ask("SAVE"));
         }
         try (var node = node();
@@ -190,7 +190,7 @@ class RdbFileTest {
             assertTrue(peer.ask("INFO persistence").contains("rdb_changes_since_last_save:1"));
             assertEquals("+OK", peer.ask("CONFIG SET save \"1 2\""));
             peer.ask("SET b 1");
-            Await.info(peer, "persistence", "rdb_saves:1");
+            Await.infoContains(peer, "persistence", "rdb_saves:1");
             assertTrue(peer.ask("INFO persistence").contains("rdb_changes_since_last_save:0"));
         }
         assertTrue(Files.exists(directory.resolve("dump.rdb")));
@@ -202,7 +202,7 @@ class RdbFileTest {
                 var peer = new RespClient(node.port())) {
             peer.ask("SWAPDB 0 1");
             peer.ask("FUNCTION FLUSH");
-            Await.info(peer, "persistence", "rdb_saves:1");
+            Await.infoContains(peer, "persistence", "rdb_saves:1");
         }
     }
 
@@ -213,7 +213,7 @@ class RdbFileTest {
             var inTheWay = Files.createDirectories(directory.resolve("data.rdb").resolve("in-the-way"));
             peer.ask("SET a 1");
             assertEquals("+Background saving started", peer.ask("BGSAVE"));
-            Await.info(peer, "persistence", "rdb_last_bgsave_status:err");
+            Await.infoContains(peer, "persistence", "rdb_last_bgsave_status:err");
             assertTrue(peer.ask("SET a 2").startsWith("-MISCONF Redis is configured to save RDB snapshots"));
             assertTrue(peer.ask("PING").startsWith("-MISCONF"));
             assertEquals("$1", peer.ask("GET a"));
@@ -268,7 +268,7 @@ class RdbFileTest {
             peer.send("BGSAVE CANCEL");
             assertEquals("+Background saving started", peer.read());
             assertEquals("+Background saving cancelled", peer.read());
-            Await.info(peer, "persistence", "rdb_bgsave_in_progress:0");
+            Await.infoContains(peer, "persistence", "rdb_bgsave_in_progress:0");
             var info = peer.ask("INFO persistence");
             assertTrue(info.contains("rdb_saves:0") && info.contains("rdb_last_bgsave_status:ok"), info);
         }
@@ -284,7 +284,7 @@ class RdbFileTest {
             peer.ask("SET a 1");
             peer.ask("BGSAVE");
             assertEquals("[+OK, +Background saving scheduled]", peer.ask("EXEC"));
-            Await.info(peer, "persistence", "rdb_saves:1");
+            Await.infoContains(peer, "persistence", "rdb_saves:1");
             var info = peer.ask("INFO persistence");
             assertTrue(
                     info.contains("rdb_last_save_time:" + peer.ask("LASTSAVE").substring(1)), info);

@@ -32,7 +32,7 @@ class RestartTest {
             peer.ask("SET a 1");
             peer.ask("SAVE");
             peer.ask("FLUSHALL");
-            Await.info(peer, "persistence", "rdb_changes_since_last_save:0");
+            Await.infoContains(peer, "persistence", "rdb_changes_since_last_save:0");
         }
         try (var node = new NodeProcess(directory);
                 var peer = new RespClient(node.port)) {
@@ -48,7 +48,7 @@ class RestartTest {
             peer.ask("EVAL \"for i = 1, 1100 do local t = {} for j = 1, 1000 do t[j] = i * 1000 + j end"
                     + " redis.call('SADD', KEYS[1], unpack(t)) end\" 1 set");
             peer.send("SPOP set 1099999");
-            peer.skip();
+            peer.skipReply();
         }
         try (var node = new NodeProcess(directory, "--appendonly", "yes");
                 var peer = new RespClient(node.port)) {
@@ -66,7 +66,7 @@ class RestartTest {
                 var peer = new RespClient(node.port)) {
             source.ask("SETRANGE large 100000000 x");
             peer.ask("REPLICAOF 127.0.0.1 " + old.port);
-            Await.info(peer, "replication", "master_link_status:up");
+            Await.infoContains(peer, "replication", "master_link_status:up");
             peer.send("REPLICAOF NO ONE");
             peer.send("SET new 1");
             peer.send("SHUTDOWN");

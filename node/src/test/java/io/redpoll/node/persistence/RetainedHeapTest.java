@@ -133,7 +133,7 @@ class RetainedHeapTest {
     private static long unchargedBytes(NodeProcess node, RespClient observer) throws Exception {
         long charged = 0;
         for (var owner : HeapBudget.values()) {
-            charged += observer.info("mem_heap_" + owner.name().toLowerCase(Locale.ROOT));
+            charged += observer.infoNumber("mem_heap_" + owner.name().toLowerCase(Locale.ROOT));
         }
         var jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
         var process = new ProcessBuilder(jcmd, Long.toString(node.pid()), "GC.class_histogram").start();

@@ -96,11 +96,12 @@ class StreamLoadTest {
                 client.ask("XADD s 1-* a 1");
             }
             client.ask("XTRIM s MAXLEN 1");
-            long rewrites = client.info("aof_rewrites");
+            long rewrites = client.infoNumber("aof_rewrites");
             client.ask("BGREWRITEAOF");
             Await.until(
                     "the file is rewritten",
-                    () -> client.info("aof_rewrites") > rewrites && client.info("aof_rewrite_in_progress") == 0);
+                    () -> client.infoNumber("aof_rewrites") > rewrites
+                            && client.infoNumber("aof_rewrite_in_progress") == 0);
             addMostlyLongNames(client);
         });
     }

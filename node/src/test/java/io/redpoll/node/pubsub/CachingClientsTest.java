@@ -42,7 +42,7 @@ class CachingClientsTest {
                 var replica = TestServers.start("--replicaof", "127.0.0.1 " + master.port());
                 var writer = new RespClient(master.port());
                 var tracker = new RespClient(replica.port())) {
-            Await.info(tracker, "replication", "master_link_status:up");
+            Await.infoContains(tracker, "replication", "master_link_status:up");
             tracker.ask("HELLO 3");
             assertEquals("+OK", tracker.ask("CLIENT TRACKING ON BCAST"));
 

@@ -51,7 +51,7 @@ class ManyPatternsTest {
         patterns.send(
                 IntStream.range(0, count).mapToObj(i -> " *x" + i).collect(Collectors.joining("", "PSUBSCRIBE", "")));
         for (int i = 0; i < count; i++) {
-            patterns.skip();
+            patterns.skipReply();
         }
         client.ask("CONFIG SET notify-keyspace-events " + events);
     }
@@ -73,7 +73,7 @@ class ManyPatternsTest {
         try (var master = TestServers.start();
                 var writer = new RespClient(master.port())) {
             client.ask("REPLICAOF 127.0.0.1 " + master.port());
-            Await.info(client, "replication", "master_link_status:up");
+            Await.infoContains(client, "replication", "master_link_status:up");
             subscribe(VERY_MANY, "K");
 
             for (int i = 0; i < 20; i++) {
@@ -94,7 +94,7 @@ class ManyPatternsTest {
         try (var master = TestServers.start();
                 var writer = new RespClient(master.port())) {
             client.ask("REPLICAOF 127.0.0.1 " + master.port());
-            Await.info(client, "replication", "master_link_status:up");
+            Await.infoContains(client, "replication", "master_link_status:up");
             subscribe(VERY_MANY, "K");
 
             for (int i = 0; i < count; i++) {
@@ -147,7 +147,7 @@ class ManyPatternsTest {
         client.ask("DEBUG SET-ACTIVE-EXPIRE 1");
         Await.until("begun", () -> !client.ask("DBSIZE").equals(":" + count));
         assertEquals("$nil", client.ask("GET {slot}"));
-        assertTrue(client.info("expired_keys") + client.info("evicted_keys") < count);
+        assertTrue(client.infoNumber("expired_keys") + client.infoNumber("evicted_keys") < count);
         patterns.close();
         var events = new HashSet<String>();
         for (int i = 0; i < count; i++) {

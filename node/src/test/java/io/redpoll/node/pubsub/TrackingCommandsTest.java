@@ -73,7 +73,7 @@ class TrackingCommandsTest {
             reader.ask("HELLO 3");
             reader.ask("CLIENT TRACKING ON");
             reader.sendInline("XREAD BLOCK 0 STREAMS" + keys + " 0".repeat(2_000));
-            Await.info(writer, "clients", "blocked_clients:1");
+            Await.infoContains(writer, "clients", "blocked_clients:1");
 
             writer.ask("XADD s0 1 f v");
 

@@ -108,7 +108,7 @@ final class FakeMaster extends ReplicationGrpc.ReplicationImplBase implements Au
 
     /// Encodes a command like a client.
     static String command(String... words) {
-        return RespCommands.text(List.of(words));
+        return RespCommands.encodeAsText(List.of(words));
     }
 
     @Override

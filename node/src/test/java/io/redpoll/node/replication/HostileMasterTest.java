@@ -56,7 +56,7 @@ class HostileMasterTest {
         var stream = master.next();
         stream.welcome();
         stream.snapshot(command("SET", "k", "v"), false, true);
-        Await.info(client, "replication", "durable_offset:" + START);
+        Await.infoContains(client, "replication", "durable_offset:" + START);
         return stream;
     }
 
@@ -96,7 +96,7 @@ class HostileMasterTest {
             follow(master, client).frames(START, record, false);
             Await.until(
                     "it is handled",
-                    () -> client.info("master_repl_offset") > START
+                    () -> client.infoNumber("master_repl_offset") > START
                             || client.ask("INFO replication").contains("link_status:down"));
         }
         assertRestarts();
@@ -108,7 +108,7 @@ class HostileMasterTest {
                 var node = start();
                 var client = new RespClient(node.port())) {
             follow(master, client).frames(START, frame(command("BLPOP", "list", "0")), false);
-            Await.until("it is appended", () -> client.info("master_repl_offset") > START);
+            Await.until("it is appended", () -> client.infoNumber("master_repl_offset") > START);
         }
         assertRestarts();
     }
@@ -152,7 +152,7 @@ class HostileMasterTest {
             client.ask("REPLICAOF 127.0.0.1 " + master.port);
             var stream = master.next();
             greetings.forEach(welcome -> send(stream, welcome.setFull(true)));
-            Await.info(client, "replication", "invalid greeting");
+            Await.infoContains(client, "replication", "invalid greeting");
         }
     }
 
@@ -167,7 +167,7 @@ class HostileMasterTest {
                 var client = new RespClient(node.port)) {
             var empty = Collections.nCopies(3_000_000, EpochStart.getDefaultInstance());
             send(master.next(), Welcome.newBuilder().addAllHistory(empty));
-            Await.info(client, "replication", "too large for the heap");
+            Await.infoContains(client, "replication", "too large for the heap");
 
             var stream = master.next();
             stream.welcome();
@@ -203,7 +203,7 @@ class HostileMasterTest {
                 var client = new RespClient(node.port)) {
             follow(master, client).frames(START, frame(huge), false);
             var stream = master.next();
-            assertEquals(START, client.info("master_repl_offset"));
+            assertEquals(START, client.infoNumber("master_repl_offset"));
             assertEquals("[$v, $nil]", client.ask("MGET k huge"));
             assertFalse(node.log().contains("rolled back"), node.log());
 
@@ -307,7 +307,7 @@ class HostileMasterTest {
             follow(master, client).frames(START, withByte(frame(commands), 7, Frame.TRANSACTION), false);
             master.next();
 
-            assertEquals(START, client.info("master_repl_offset"));
+            assertEquals(START, client.infoNumber("master_repl_offset"));
             assertFalse(node.log().contains("payload"), node.log());
         }
     }

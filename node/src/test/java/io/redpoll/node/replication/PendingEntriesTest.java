@@ -21,7 +21,7 @@ class PendingEntriesTest {
             writer.ask("XDEL s 1");
 
             reader.ask("REPLICAOF 127.0.0.1 " + master.port());
-            Await.info(reader, "replication", "master_link_status:up");
+            Await.infoContains(reader, "replication", "master_link_status:up");
             assertEquals("[]", writer.ask("XCLAIM s g c 0 2 RETRYCOUNT 1 FORCE FORCE"), "only for snapshots");
             writer.ask("SET last 1");
             Await.until("all writes have arrived", () -> reader.ask("GET last").equals("$1"));

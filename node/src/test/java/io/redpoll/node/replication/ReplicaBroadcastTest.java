@@ -16,7 +16,7 @@ class ReplicaBroadcastTest {
                 var publisher = new RespClient(master.port());
                 var listener = new RespClient(replica.port());
                 var other = new RespClient(replica.port())) {
-            Await.info(publisher, "replication", "state=online");
+            Await.infoContains(publisher, "replication", "state=online");
             assertEquals("[$subscribe, $news, :1]", listener.ask("SUBSCRIBE news"));
             assertEquals(":0", publisher.ask("PUBLISH news first"));
             assertEquals("[$message, $news, $first]", listener.read());
@@ -33,7 +33,7 @@ class ReplicaBroadcastTest {
                 var publisher = new RespClient(master.port());
                 var between = new RespClient(middle.port());
                 var listener = new RespClient(bottom.port())) {
-            Await.info(between, "replication", "state=online");
+            Await.infoContains(between, "replication", "state=online");
             assertEquals("[$subscribe, $news, :1]", listener.ask("SUBSCRIBE news"));
             assertEquals(":0", publisher.ask("PUBLISH news first"));
             assertEquals("[$message, $news, $first]", listener.read());

@@ -85,7 +85,7 @@ class ReplicaLimitsTest {
                 replicas.add(new RespClient(node.port()));
                 replicas.getLast().send("PSYNC ? -1");
             }
-            Await.info(client, "stats", "sync_full:" + replicas.size());
+            Await.infoContains(client, "stats", "sync_full:" + replicas.size());
             client.send("PSYNC ? -1");
             assertEquals("(closed)", client.read());
         } finally {
@@ -106,8 +106,8 @@ class ReplicaLimitsTest {
 
             stalled.send("SYNC");
 
-            Await.info(client, "stats", "sync_full:1");
-            Await.info(client, "replication", "connected_slaves:0");
+            Await.infoContains(client, "stats", "sync_full:1");
+            Await.infoContains(client, "replication", "connected_slaves:0");
         }
     }
 
@@ -138,7 +138,7 @@ class ReplicaLimitsTest {
             for (int i = 0; i < ConnectedReplicas.REPLICAS_MAX; i++) {
                 ReplicationGrpc.newBlockingV2Stub(hostile.channel).stream().write(hello(i));
             }
-            Await.info(client, "replication", "connected_slaves:" + ConnectedReplicas.REPLICAS_MAX);
+            Await.infoContains(client, "replication", "connected_slaves:" + ConnectedReplicas.REPLICAS_MAX);
             var excess = ReplicationGrpc.newBlockingV2Stub(other.channel).stream();
             excess.write(hello(ConnectedReplicas.REPLICAS_MAX));
             assertEquals(
@@ -161,7 +161,7 @@ class ReplicaLimitsTest {
                 var client = new RespClient(node.port())) {
             client.ask("SETRANGE k 30000000 x");
             ReplicationGrpc.newBlockingV2Stub(hostile.channel).stream().write(hello(0));
-            Await.info(client, "replication", "send_bulk");
+            Await.infoContains(client, "replication", "send_bulk");
             assertEquals("+OK", client.ask("SAVE"));
         }
     }
@@ -174,12 +174,12 @@ class ReplicaLimitsTest {
                 var client = new RespClient(node.port())) {
             client.ask("SETRANGE k 30000000 x");
             ReplicationGrpc.newBlockingV2Stub(hostile.channel).stream().write(hello(0));
-            Await.info(client, "stats", "sync_full:1");
+            Await.infoContains(client, "stats", "sync_full:1");
 
             assertEquals("+OK", client.ask("CONFIG SET save \"1 1\""));
 
-            Await.info(client, "replication", "connected_slaves:0");
-            Await.info(client, "persistence", "rdb_changes_since_last_save:0");
+            Await.infoContains(client, "replication", "connected_slaves:0");
+            Await.infoContains(client, "persistence", "rdb_changes_since_last_save:0");
         }
     }
 
@@ -236,9 +236,9 @@ class ReplicaLimitsTest {
                 var client = new RespClient(node.port)) {
             client.ask("SETRANGE k 1000000 x");
             replica.send("PSYNC ? -1");
-            Await.info(client, "replication", "connected_slaves:1");
+            Await.infoContains(client, "replication", "connected_slaves:1");
             replica.send("MGET" + " k".repeat(400));
-            Await.info(client, "replication", "connected_slaves:0");
+            Await.infoContains(client, "replication", "connected_slaves:0");
             assertTrue(node.peakMib() < 256, node.peakMib() + " MiB");
         }
     }
@@ -251,9 +251,9 @@ class ReplicaLimitsTest {
             replica.ask("HELLO 3");
             replica.ask("SUBSCRIBE channel");
             replica.send("PSYNC ? -1");
-            Await.info(client, "replication", "connected_slaves:1");
+            Await.infoContains(client, "replication", "connected_slaves:1");
             client.ask("PUBLISH channel x");
-            Await.info(client, "replication", "connected_slaves:0");
+            Await.infoContains(client, "replication", "connected_slaves:0");
         }
     }
 

@@ -27,7 +27,7 @@ class ReplicaLoginTest {
     }
 
     private static void awaitLink(RespClient replica) {
-        Await.info(replica, "replication", "master_link_status:up");
+        Await.infoContains(replica, "replication", "master_link_status:up");
     }
 
     @Test
@@ -42,7 +42,7 @@ class ReplicaLoginTest {
             try (var replica = replicaOf(master);
                     var atReplica = new RespClient(replica.port())) {
                 Await.until("the log names the directive", () -> log.text().contains(reason));
-                Await.info(atReplica, "replication", "master_link_down_reason:" + reason);
+                Await.infoContains(atReplica, "replication", "master_link_down_reason:" + reason);
                 assertEquals(":0", atReplica.ask("DBSIZE"));
             }
         }
@@ -56,14 +56,14 @@ class ReplicaLoginTest {
                 var atReplica = new RespClient(replica.port())) {
             atMaster.ask("AUTH A");
             atMaster.ask("SET key value");
-            Await.info(atReplica, "replication", "is disabled. Check masteruser and masterauth");
+            Await.infoContains(atReplica, "replication", "is disabled. Check masteruser and masterauth");
             atReplica.ask("CONFIG SET masterauth B");
             awaitLink(atReplica);
             assertEquals("$value", atReplica.ask("GET key"));
 
             assertEquals("+OK", atMaster.ask("ACL SETUSER replica -psync"));
-            Await.info(atReplica, "replication", "to run the 'psync' command. Check masteruser and masterauth");
-            Await.info(atMaster, "replication", "connected_slaves:0");
+            Await.infoContains(atReplica, "replication", "to run the 'psync' command. Check masteruser and masterauth");
+            Await.infoContains(atMaster, "replication", "connected_slaves:0");
         }
     }
 
@@ -130,7 +130,7 @@ class ReplicaLoginTest {
         Await.until(
                 "FAILOVER begins",
                 () -> master.ask("FAILOVER TO 127.0.0.1 " + target.port()).equals("+OK"));
-        Await.info(atTarget, "replication", "role:master");
+        Await.infoContains(atTarget, "replication", "role:master");
         awaitLink(master);
     }
 }

@@ -73,7 +73,7 @@ class RewrittenRoleTest {
             for (int i = 0; i < 2 * pairs + 2; i++) {
                 client.read();
             }
-            Await.info(other, "clients", "total_blocking_keys:1");
+            Await.infoContains(other, "clients", "total_blocking_keys:1");
             assertEquals(":1", other.ask("RPUSH jobs job"));
             assertEquals("[$jobs, $job]", client.read());
             assertEquals("+PONG", client.read());
@@ -90,10 +90,10 @@ class RewrittenRoleTest {
                     var atReplica = new RespClient(replica.port())) {
                 assertEquals("+OK", atReplica.ask("REPLICAOF 127.0.0.1 " + master.port()));
                 assertEquals("+OK", atReplica.ask("CONFIG REWRITE"));
-                Await.info(atReplica, "replication", "master_link_status:up");
-                Await.info(atReplica, "persistence", "aof_rewrites:1");
+                Await.infoContains(atReplica, "replication", "master_link_status:up");
+                Await.infoContains(atReplica, "persistence", "aof_rewrites:1");
                 assertEquals("+OK", atMaster.ask("FAILOVER"));
-                Await.info(atMaster, "replication", "master_link_status:up");
+                Await.infoContains(atMaster, "replication", "master_link_status:up");
                 assertEquals("+OK", atReplica.ask("SET k new"));
                 if (rewritesAgain) {
                     Await.until(

@@ -55,7 +55,7 @@ class ShutdownTest {
         master = node("master", "--shutdown-timeout", "600");
         replica = node("replica", "--replicaof", "127.0.0.1 " + master.port);
         try (var peer = new RespClient(master.port)) {
-            Await.info(peer, "replication", "state=online");
+            Await.infoContains(peer, "replication", "state=online");
             replica.signal("STOP");
             assertEquals("+OK", peer.ask("SET last write"));
         }
@@ -130,7 +130,7 @@ class ShutdownTest {
         try (var sentinel = new RefusingSentinel(master.port)) {
             sentinel.elect();
             try (var ending = new RespClient(master.port)) {
-                Await.info(ending, "replication", "connected_slaves:0");
+                Await.infoContains(ending, "replication", "connected_slaves:0");
 
                 ending.send("SHUTDOWN NOSAVE");
 

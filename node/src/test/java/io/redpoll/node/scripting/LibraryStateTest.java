@@ -210,7 +210,7 @@ class LibraryStateTest {
                 var waiting = new RespClient(node.port())) {
             beginSlowCall(slow);
             waiting.send("FCALL f 0");
-            assertTrue(waiting.isSilent(100));
+            assertTrue(waiting.isSilentFor(100));
 
             load("", body.formatted("new"));
             client.ask("PSUBSCRIBE end");

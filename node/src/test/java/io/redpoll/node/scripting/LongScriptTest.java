@@ -96,7 +96,7 @@ class LongScriptTest {
             slow.send(quick + "long");
             Await.until("it runs", () -> other.ask("FUNCTION KILL").startsWith("-BUSY"));
             waiting.send("EVAL \"return redis.call('set', KEYS[1], 1, 'px', 100000)\" 1 lock");
-            assertTrue(waiting.isSilent(200));
+            assertTrue(waiting.isSilentFor(200));
             long releasedAtMs = System.currentTimeMillis();
 
             assertEquals("+OK", other.ask("SCRIPT KILL"));
@@ -207,7 +207,7 @@ class LongScriptTest {
 
     /// Whether the client has received BUSY; sends the GET again after each reply.
     private static boolean receivesBusy(RespClient client) throws IOException {
-        if (client.isSilent(10)) {
+        if (client.isSilentFor(10)) {
             return false;
         }
         boolean isBusy = client.read().equals(BUSY);
@@ -228,12 +228,12 @@ class LongScriptTest {
             script.send("EVAL \"redis.call('GET', 'undeclared') while true do end\" 0");
             Await.until("held", () -> {
                 operator.send("GET k");
-                return operator.isSilent(50) || operator.read().isEmpty();
+                return operator.isSilentFor(50) || operator.read().isEmpty();
             });
             try (var another = new RespClient(node.port())) {
                 assertEquals("+OK", another.ask("CONFIG SET maxmemory 2mb"));
                 other.send("SET more " + "v".repeat(10_000));
-                assertTrue(other.isSilent(50));
+                assertTrue(other.isSilentFor(50));
                 assertEquals("+OK", another.ask("SCRIPT KILL"));
                 assertEquals("+OK", other.read());
             }
@@ -401,7 +401,7 @@ class LongScriptTest {
             script.send("EVAL \"while true do end\" 0");
             Await.until("it runs", () -> other.ask("FUNCTION KILL").startsWith("-BUSY"));
             debug.send("DEBUG " + subcommand);
-            assertTrue(debug.isSilent(50));
+            assertTrue(debug.isSilentFor(50));
 
             assertEquals("+OK", other.ask("SCRIPT KILL"));
             var reply = debug.read();

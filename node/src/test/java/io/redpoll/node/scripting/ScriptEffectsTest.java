@@ -40,7 +40,7 @@ class ScriptEffectsTest {
             assertEquals("+OK", peer.ask("DEBUG LOADAOF"));
             assertEquals("$kept", peer.ask("FCALL f 0"), "from an increment");
             assertTrue(peer.ask("BGREWRITEAOF").startsWith("+"));
-            Await.info(peer, "persistence", "aof_rewrite_in_progress:0");
+            Await.infoContains(peer, "persistence", "aof_rewrite_in_progress:0");
             assertEquals("+OK", peer.ask("DEBUG LOADAOF"));
             assertEquals("$kept", peer.ask("FCALL f 0"), "from the base");
             peer.ask("FUNCTION FLUSH");

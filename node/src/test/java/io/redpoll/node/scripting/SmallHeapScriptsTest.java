@@ -144,7 +144,7 @@ class SmallHeapScriptsTest {
             client.ask("FCALL f" + i + " 0");
         }
 
-        assertTrue(client.info("mem_heap_functions") < 3 << 20);
+        assertTrue(client.infoNumber("mem_heap_functions") < 3 << 20);
     }
 
     @Test
@@ -177,7 +177,7 @@ class SmallHeapScriptsTest {
 
         eval("local s = ('x'):rep(500) for i = 1, 70000 do redis.call('get', s .. i) end");
 
-        long keys = client.info("tracking_total_keys");
+        long keys = client.infoNumber("tracking_total_keys");
         client.ask("CLIENT TRACKING OFF");
         assertTrue(keys < 60_000, keys + " keys");
     }

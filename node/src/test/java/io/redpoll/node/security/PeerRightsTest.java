@@ -91,7 +91,8 @@ class PeerRightsTest {
         try (var peer = new TestPeer(node.port(), user, password);
                 var admin = new TestPeer(node.port(), "", "admin")) {
             var before = admin.status();
-            assertEquals(List.of(), GrpcMethods.violations(peer.channel, allowed, PeerErrors::isDenied), user);
+            assertEquals(
+                    List.of(), GrpcMethods.findAccessViolations(peer.channel, allowed, PeerErrors::isDenied), user);
             assertEquals(before, admin.status(), user);
         }
     }
@@ -286,7 +287,7 @@ class PeerRightsTest {
             var before = peer.status();
             assertEquals(":1", admin.ask("ACL DELUSER replica"));
             assertEquals("+OK", admin.ask("ACL SETUSER replica on >replica +psync"));
-            assertEquals(before, Await.result("a status", peer::status));
+            assertEquals(before, Await.resultOf("a status", peer::status));
         }
     }
 

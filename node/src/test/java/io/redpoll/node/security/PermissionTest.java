@@ -166,7 +166,7 @@ class PermissionTest {
         while (!command.accepts(call.size())
                 || call.size() > CALL_WORDS_MAX
                 || !text(call).startsWith(command.name.replace('|', ' '))
-                || RespCommands.bytes(call).length > CALL_BYTES_MAX) {
+                || RespCommands.encodeWords(call).length > CALL_BYTES_MAX) {
             call = calls.of(command);
         }
         return call;
@@ -191,7 +191,7 @@ class PermissionTest {
         }
         var words = new ArrayList<>(begin(form));
         words.addAll(call);
-        peer.sendRaw(RespCommands.bytes(words));
+        peer.sendRaw(RespCommands.encodeWords(words));
         var reply = peer.read();
         return isTransaction ? reply + " " + peer.ask("EXEC") : reply;
     }

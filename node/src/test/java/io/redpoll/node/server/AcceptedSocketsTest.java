@@ -17,7 +17,7 @@ class AcceptedSocketsTest {
 
     @Test
     void socketsForABusyLoopAreBounded() {
-        var queued = HeapBudget.CLIENTS.open(AcceptedSockets.QUEUED_BYTES);
+        var queued = HeapBudget.CLIENTS.openAccount(AcceptedSockets.QUEUED_BYTES);
         var sockets = new AcceptedSockets(10_000, queued, refusals::incrementAndGet);
         var acceptor = new EmbeddedChannel(sockets);
         var excess = new EmbeddedChannel();
@@ -30,7 +30,7 @@ class AcceptedSocketsTest {
 
     @Test
     void socketAboveTheDescriptorLimitIsClosedButItsRetryIsAccepted() {
-        var sockets = new AcceptedSockets(300, HeapBudget.CLIENTS.open(), refusals::incrementAndGet);
+        var sockets = new AcceptedSockets(300, HeapBudget.CLIENTS.openAccount(), refusals::incrementAndGet);
         var acceptor = new EmbeddedChannel(sockets);
         var served = new ArrayList<Channel>();
         while (served.size() < 300 && acceptor.writeInbound(new EmbeddedChannel(new ChannelInboundHandlerAdapter()))) {

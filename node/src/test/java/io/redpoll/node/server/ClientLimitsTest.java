@@ -54,7 +54,7 @@ class ClientLimitsTest {
                 var peer = new RespClient(node.port())) {
             peer.sendRaw("BLPOP list 0.01\r\nINCR n\r\n*1\r\n$x\r\n".getBytes(StandardCharsets.US_ASCII));
 
-            peer.skip();
+            peer.skipReply();
             assertEquals(":1", peer.read());
             assertEquals("-ERR Protocol error: invalid bulk length", peer.read());
         }
@@ -122,7 +122,7 @@ class ClientLimitsTest {
     }
 
     private static String resp(String... words) {
-        return RespCommands.text(List.of(words));
+        return RespCommands.encodeAsText(List.of(words));
     }
 
     private static Node restarted(Path directory, String... limits) throws IOException {
@@ -305,7 +305,7 @@ class ClientLimitsTest {
             assertEquals("+OK", other.read());
             greedy.getOutputStream().write("GET a\r\n".repeat(10_000).getBytes(StandardCharsets.US_ASCII));
             // The unread bytes may fall below the limit again, because the kernel takes some after the node has paused.
-            Await.until("the limit is reached", () -> other.info("keyspace_hits") >= (32 << 20) / 100_000);
+            Await.until("the limit is reached", () -> other.infoNumber("keyspace_hits") >= (32 << 20) / 100_000);
             assertTrue(unreadBytes(other) < 40 << 20);
         }
     }

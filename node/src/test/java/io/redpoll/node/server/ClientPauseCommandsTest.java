@@ -156,10 +156,11 @@ class ClientPauseCommandsTest {
             pausing.ask("XREADGROUP GROUP g one STREAMS s >");
             claimer.send("XREADGROUP GROUP g two BLOCK 0 CLAIM 500 STREAMS s >");
             Callable<Boolean> isClaimed = () -> pausing.ask("XPENDING s g").contains("two");
-            Await.until("the command has run", () -> pausing.info("blocked_clients") == 2 || isClaimed.call());
+            Await.until("the command has run", () -> pausing.infoNumber("blocked_clients") == 2 || isClaimed.call());
 
             assertEquals("+OK", pausing.ask("CLIENT PAUSE 100000 WRITE"));
-            assertTrue(isClaimed.call() || claimer.isSilent(1_000)); // on a busy machine, the pause may come too late
+            assertTrue(
+                    isClaimed.call() || claimer.isSilentFor(1_000)); // on a busy machine, the pause may come too late
             assertEquals("+OK", pausing.ask("CLIENT UNPAUSE"));
             assertTrue(claimer.read().contains("1-1"));
         }

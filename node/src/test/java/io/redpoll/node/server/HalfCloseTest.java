@@ -81,7 +81,7 @@ class HalfCloseTest {
             socket.shutdownOutput();
 
             Await.until("all have run", () -> operator.ask("GET n").equals("$" + (COUNT + 1)));
-            Await.until("it is closed", () -> operator.info("connected_clients") == 1);
+            Await.until("it is closed", () -> operator.infoNumber("connected_clients") == 1);
         }
     }
 
@@ -104,11 +104,11 @@ class HalfCloseTest {
                 var other = new RespClient(node.port())) {
             try (var socket = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
                 socket.getOutputStream().write("BLPOP list 0\r\n".getBytes(US_ASCII));
-                Await.info(other, "clients", "blocked_clients:1");
+                Await.infoContains(other, "clients", "blocked_clients:1");
                 socket.getOutputStream().write("PING\r\n".repeat(100).getBytes(US_ASCII));
             }
 
-            Await.info(other, "clients", "blocked_clients:0");
+            Await.infoContains(other, "clients", "blocked_clients:0");
             assertEquals(":1", other.ask("RPUSH list element"));
             assertEquals(":1", other.ask("LLEN list"));
         }

@@ -28,7 +28,7 @@ class HeldRepliesTest {
             writer.send("SET key value");
             stalling.awaitStalled();
             reader.send("GET key");
-            assertTrue(reader.isSilent(200));
+            assertTrue(reader.isSilentFor(200));
             stalling.stall();
             assertEquals("$value", reader.read());
             assertEquals("+OK", writer.read());
@@ -59,7 +59,7 @@ class HeldRepliesTest {
                 var operator = new RespClient(node.port());
                 var onReplica = new RespClient(replica.port());
                 stalling) {
-            Await.info(onReplica, "replication", "master_link_status:up");
+            Await.infoContains(onReplica, "replication", "master_link_status:up");
             stalling.stall("sync");
             writer.send("SET key value");
             Await.until("the key on the replica", () -> onReplica.ask("GET key").equals("$value"));
@@ -98,7 +98,7 @@ class HeldRepliesTest {
                 stalling) {
             assertEquals("+OK", waiting.ask("SET key value"));
             waiting.send("WAITAOF 1 0 0");
-            Await.info(operator, "clients", "blocked_clients:1");
+            Await.infoContains(operator, "clients", "blocked_clients:1");
             assertEquals("+OK", operator.ask("CONFIG SET appendonly no"));
             assertTrue(waiting.read().startsWith("-ERR WAITAOF cannot be used when numlocal is set"));
         }

@@ -35,15 +35,15 @@ class ManyArgumentsTest {
                 sendUnlessClosed(clients.getLast(), request);
                 Await.until(
                         "the client waits or is closed",
-                        () -> operator.info("blocked_clients") == operator.info("connected_clients") - 1);
+                        () -> operator.infoNumber("blocked_clients") == operator.infoNumber("connected_clients") - 1);
             }
 
             operator.ask("CLIENT UNPAUSE");
 
             Await.until(
                     "all requests have ended",
-                    () -> operator.info("client_recent_max_input_buffer") < request.length
-                            && operator.info("blocked_clients") == 0);
+                    () -> operator.infoNumber("client_recent_max_input_buffer") < request.length
+                            && operator.infoNumber("blocked_clients") == 0);
             assertEquals("+OK", operator.ask("SET k v"));
         } finally {
             for (var client : clients) {

@@ -59,7 +59,7 @@ class SlowDiskTest {
                     acknowledged.incrementAndGet();
                 }
             });
-            Await.info(reader, "clients", "blocked_clients:1");
+            Await.infoContains(reader, "clients", "blocked_clients:1");
             assertEquals("$1", reader.ask("GET small"));
             assertTrue(acknowledged.get() < 100);
             stalling.stall();

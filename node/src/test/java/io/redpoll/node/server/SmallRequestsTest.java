@@ -67,11 +67,11 @@ class SmallRequestsTest {
         try (var peer = new RespClient(NODE.port())) {
             peer.ask("SADD large " + "a".repeat(MEGABYTE) + " " + "b".repeat(MEGABYTE));
             peer.send("SUNION large");
-            peer.skip();
+            peer.skipReply();
             long before = usedMemory(peer);
             for (int i = 0; i < 20; i++) {
                 peer.send("SUNION large");
-                assertEquals(2 * MEGABYTE, peer.skip());
+                assertEquals(2 * MEGABYTE, peer.skipReply());
             }
             assertTrue(usedMemory(peer) < before + 10 * MEGABYTE, "20 times 2 MB were lost");
         }

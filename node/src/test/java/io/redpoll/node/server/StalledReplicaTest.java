@@ -34,7 +34,7 @@ class StalledReplicaTest {
             assertEquals(":1", writer.ask("WAIT 1 0"));
             assertEquals("[:0, :0]", writer.ask("WAITAOF 0 1 1"), "received, but not on disk");
             writer.send("WAITAOF 0 1 0");
-            assertTrue(writer.isSilent(200), "WAITAOF ended before the fsync");
+            assertTrue(writer.isSilentFor(200), "WAITAOF ended before the fsync");
             stalling.stall();
             assertEquals("[:0, :1]", writer.read());
         }
@@ -52,7 +52,7 @@ class StalledReplicaTest {
             stalling.stall("sync");
             writer.send("SET key value");
             stalling.awaitStalled();
-            assertTrue(writer.isSilent(200), "the write was acknowledged before the fsync");
+            assertTrue(writer.isSilentFor(200), "the write was acknowledged before the fsync");
             stalling.stall();
             assertEquals("+OK", writer.read());
         }

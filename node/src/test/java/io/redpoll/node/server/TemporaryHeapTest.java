@@ -72,7 +72,7 @@ class TemporaryHeapTest {
     @Rotates
     void noCommandCopiesLongTextsWithoutCharge() throws IOException {
         var otherThreads = Arrays.stream(threads.getAllThreadIds()).boxed().collect(Collectors.toSet());
-        var budget = HeapBudget.COMMANDS.open();
+        var budget = HeapBudget.COMMANDS.openAccount();
         try (var node = TestServers.start();
                 var owner = new RespClient(node.port())) {
             var commands = commands(owner);
@@ -99,7 +99,7 @@ class TemporaryHeapTest {
     @Test
     void namesOfChangedKeysAreDroppedIfTheyCannotBeCharged() throws IOException {
         var write = "MSET a@ 1 b@ 1 c@ 1".replace("@", "k".repeat(50_000));
-        var budget = HeapBudget.COMMANDS.open();
+        var budget = HeapBudget.COMMANDS.openAccount();
         try (var node = TestServers.start();
                 var tracker = new RespClient(node.port());
                 var writer = new RespClient(node.port())) {
@@ -133,7 +133,7 @@ class TemporaryHeapTest {
     private static void run(String command, int port) throws IOException {
         try (var client = new RespClient(port)) {
             client.send(command);
-            client.skip();
+            client.skipReply();
         }
     }
 

@@ -52,7 +52,7 @@ class TlsClientsTest {
         check(required, (server, identity) -> {
             var config = DefaultJedisClientConfig.builder()
                     .ssl(true)
-                    .sslSocketFactory(server.authority.client(identity).getSocketFactory())
+                    .sslSocketFactory(server.authority.clientContext(identity).getSocketFactory())
                     .build();
             try (var jedis = new Jedis(new HostAndPort("localhost", server.port()), config)) {
                 return jedis.ping();

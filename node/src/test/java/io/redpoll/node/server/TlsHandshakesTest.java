@@ -81,7 +81,7 @@ class TlsHandshakesTest {
     @Test
     void withoutRoomTheOldestAndTheNewestHandshakesStay() throws Exception {
         configure();
-        ceiling.limitTo(() -> FULL_BYTES);
+        ceiling.setLimit(() -> FULL_BYTES);
 
         channels.forEach(handshakes::accept);
 
@@ -98,7 +98,7 @@ class TlsHandshakesTest {
         channels.forEach(handshakes::accept);
         channels.getFirst().writeInbound(Unpooled.wrappedBuffer(PARTIAL_RECORD));
 
-        ceiling.limitTo(() -> FULL_BYTES);
+        ceiling.setLimit(() -> FULL_BYTES);
         channels.getLast().writeInbound(Unpooled.wrappedBuffer(PARTIAL_RECORD));
 
         assertTrue(channels.getFirst().isOpen());
@@ -141,11 +141,11 @@ class TlsHandshakesTest {
     @Needs(TIME)
     void newestIdleSessionsAreClosedFarAboveTheCeiling() throws Exception {
         var servers = connectMany();
-        ceiling.limitTo(() -> FULL_BYTES);
+        ceiling.setLimit(() -> FULL_BYTES);
         handshakes.closeIfOverfull();
         assertTrue(servers.stream().allMatch(Channel::isOpen));
 
-        ceiling.promise(16 << 20);
+        ceiling.addPromisedBytes(16 << 20);
         servers.forEach(_ -> handshakes.closeIfOverfull());
 
         assertEquals(
@@ -161,8 +161,8 @@ class TlsHandshakesTest {
         var harmless = channels.getFirst();
         handshakes.accept(harmless);
         var client = connectTo(harmless);
-        ceiling.limitTo(() -> FULL_BYTES);
-        ceiling.promise(16 << 20);
+        ceiling.setLimit(() -> FULL_BYTES);
+        ceiling.addPromisedBytes(16 << 20);
 
         client.writeAndFlush(Unpooled.wrappedBuffer(new byte[20_000]));
         harmless.writeInbound(output(client));
@@ -202,7 +202,7 @@ class TlsHandshakesTest {
         handshakes.accept(channel);
         var engine = (ReferenceCounted) channel.pipeline().get(SslHandler.class).engine();
 
-        ceiling.limitTo(() -> FULL_BYTES);
+        ceiling.setLimit(() -> FULL_BYTES);
 
         assertTrue(holdsAfterRead(channel, Unpooled.wrappedBuffer(PARTIAL_RECORD), () -> engine.refCnt() == 0));
         assertFalse(channel.isOpen());

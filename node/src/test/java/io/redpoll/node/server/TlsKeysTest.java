@@ -64,14 +64,14 @@ class TlsKeysTest {
     }
 
     private String ping() {
-        return server.ping(server.authority.client(null));
+        return server.ping(server.authority.clientContext(null));
     }
 
     private String pingAs(String name, String algorithm) throws Exception {
         var der = OpenSslTool.run(directory, "pkcs8 -topk8 -nocrypt -outform DER -in " + name + ".key -out der");
         var key = KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(Files.readAllBytes(der)));
         return server.ping(
-                server.authority.client(new TestAuthority.Identity(directory.resolve(name + ".crt"), der, key)));
+                server.authority.clientContext(new TestAuthority.Identity(directory.resolve(name + ".crt"), der, key)));
     }
 
     @ParameterizedTest

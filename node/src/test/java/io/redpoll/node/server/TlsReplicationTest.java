@@ -62,7 +62,7 @@ class TlsReplicationTest {
             directives.addAll(List.of("--replicaof", "127.0.0.1 " + master.port()));
             try (var replica = start(authority, directives.toArray(String[]::new));
                     var client = connect(authority, replica)) {
-                Await.info(client, "replication", "master_link_status:up");
+                Await.infoContains(client, "replication", "master_link_status:up");
             }
         }
     }
@@ -76,8 +76,8 @@ class TlsReplicationTest {
                 var atPlain = new RespClient(plain.port());
                 var distrusting = start(other, "--replicaof", "127.0.0.1 " + master.port());
                 var atDistrusting = connect(other, distrusting)) {
-            Await.info(atPlain, "replication", "set tls-replication or tls-cluster");
-            Await.info(atDistrusting, "replication", "tls-ca-cert-file");
+            Await.infoContains(atPlain, "replication", "set tls-replication or tls-cluster");
+            Await.infoContains(atDistrusting, "replication", "tls-ca-cert-file");
         }
     }
 
@@ -106,7 +106,7 @@ class TlsReplicationTest {
             assertEquals("$value", here.ask("GET key"));
 
             here.ask("REPLICAOF 127.0.0.1 " + to.port());
-            Await.info(here, "replication", "handshake_failure");
+            Await.infoContains(here, "replication", "handshake_failure");
         }
     }
 
@@ -136,7 +136,7 @@ class TlsReplicationTest {
 
     private static RespClient connect(TestAuthority authority, Node node) throws IOException {
         return new RespClient(authority
-                .client(authority.issue("client"))
+                .clientContext(authority.issue("client"))
                 .getSocketFactory()
                 .createSocket(InetAddress.getLoopbackAddress(), node.port()));
     }

@@ -42,7 +42,7 @@ final class TlsServer implements AutoCloseable {
 
     /// The TLS settings of a client with a certificate of this authority.
     SSLContext client() {
-        return authority.client(authority.issue("client"));
+        return authority.clientContext(authority.issue("client"));
     }
 
     /// A client over the port without TLS.

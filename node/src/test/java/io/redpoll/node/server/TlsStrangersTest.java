@@ -129,7 +129,7 @@ class TlsStrangersTest {
     }
 
     private static void sendAfterHandshake(TlsServer server, Random random) throws IOException {
-        var context = server.authority.client(server.authority.issue("client"));
+        var context = server.authority.clientContext(server.authority.issue("client"));
         try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
                 var encrypted = (SSLSocket)
                         context.getSocketFactory().createSocket(socket, "localhost", server.port(), false)) {
@@ -282,8 +282,8 @@ class TlsStrangersTest {
         var authority = new TestAuthority(directory, "authority");
         int port = Ports.take();
         try (var _ = startWithJdkTls(authority, port);
-                var socket =
-                        (SSLSocket) authority.client(null).getSocketFactory().createSocket("127.0.0.1", port)) {
+                var socket = (SSLSocket)
+                        authority.clientContext(null).getSocketFactory().createSocket("127.0.0.1", port)) {
             var parameters = socket.getSSLParameters();
             parameters.setServerNames(
                     List.of(new SNIServerName(0, "a".repeat(1000).getBytes(ISO_8859_1)) {}));
@@ -299,7 +299,7 @@ class TlsStrangersTest {
     @Rotates
     void jdkResumesNoSessionOfTls13() throws IOException {
         var authority = new TestAuthority(directory, "authority");
-        var sockets = authority.client(null).getSocketFactory();
+        var sockets = authority.clientContext(null).getSocketFactory();
         int port = Ports.take();
         try (var _ = startWithJdkTls(authority, port);
                 var first = (SSLSocket) sockets.createSocket("127.0.0.1", port);
@@ -359,7 +359,7 @@ class TlsStrangersTest {
         try (var server = new TlsServer(directory);
                 var operator = server.operator()) {
             var other = new TestAuthority(directory, "other");
-            assertEquals("(closed)", server.ping(server.authority.client(other.issue("stranger"))));
+            assertEquals("(closed)", server.ping(server.authority.clientContext(other.issue("stranger"))));
             assertTrue(operator.ask("INFO stats").contains("total_commands_processed:0\\r"));
         }
     }

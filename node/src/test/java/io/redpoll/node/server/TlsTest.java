@@ -44,11 +44,11 @@ class TlsTest {
             throws IOException {
         try (var server = new TlsServer(directory, "--tls-auth-clients", required)) {
             assertEquals("+PONG", server.ping(server.client()));
-            assertEquals(withoutCertificate, server.ping(server.authority.client(null)));
+            assertEquals(withoutCertificate, server.ping(server.authority.clientContext(null)));
             var other = new TestAuthority(Files.createDirectory(directory.resolve("other")), "authority");
-            assertEquals(withWrongOne, server.ping(server.authority.client(other.issue("client"))));
+            assertEquals(withWrongOne, server.ping(server.authority.clientContext(other.issue("client"))));
             var expired = server.authority.issue("expired", Duration.ofDays(-1));
-            assertEquals(withWrongOne, server.ping(server.authority.client(expired)));
+            assertEquals(withWrongOne, server.ping(server.authority.clientContext(expired)));
         }
     }
 
@@ -83,7 +83,7 @@ class TlsTest {
             assertEquals("(closed)", server.ping(server.client(), "TLSv1.3"));
             assertEquals("+PONG", server.ping(server.client(), "TLSv1.2"));
             assertEquals("+OK", operator.ask("CONFIG SET tls-protocols \"\" tls-auth-clients no"));
-            assertEquals("+PONG", server.ping(server.authority.client(null), "TLSv1.3"));
+            assertEquals("+PONG", server.ping(server.authority.clientContext(null), "TLSv1.3"));
             assertEquals("+PONG", earlier.ask("PING"));
         }
     }
@@ -238,8 +238,8 @@ class TlsTest {
                 var greedy = server.connect(server.client())) {
             assertEquals("+OK", operator.ask("SET a " + "x".repeat(4_000_000)));
             greedy.sendRaw("GET a\r\n".repeat(20).getBytes(StandardCharsets.US_ASCII));
-            Await.info(operator, "stats", "client_output_buffer_limit_disconnections:1\\r");
-            Await.info(operator, "clients", "connected_clients:1\\r");
+            Await.infoContains(operator, "stats", "client_output_buffer_limit_disconnections:1\\r");
+            Await.infoContains(operator, "clients", "connected_clients:1\\r");
         }
     }
 
@@ -254,7 +254,7 @@ class TlsTest {
             }
             try {
                 admitted.add(silent(server));
-                Await.info(operator, "stats", "rejected_connections:1");
+                Await.infoContains(operator, "stats", "rejected_connections:1");
                 var median = admitted.get(admitted.size() / 2);
                 median.setSoTimeout(5_000); // before the handshake times out
                 assertEquals(-1, median.getInputStream().read());

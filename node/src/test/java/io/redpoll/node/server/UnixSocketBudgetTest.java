@@ -35,7 +35,8 @@ import org.junit.jupiter.api.io.TempDir;
 class UnixSocketBudgetTest {
     private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
 
-    private final EventLoopGroup loop = EventLoops.make(1, Thread.ofPlatform().factory());
+    private final EventLoopGroup loop =
+            EventLoops.createGroup(1, Thread.ofPlatform().factory());
     private final BlockingQueue<UnixChannel> accepted = new LinkedBlockingQueue<>();
     private final List<SocketChannel> clients = new ArrayList<>();
     private final UnixSocketBudget budget = new UnixSocketBudget(UnixSocketBudget.CONNECTION_BYTES, Long.MAX_VALUE);

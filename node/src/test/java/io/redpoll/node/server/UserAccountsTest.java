@@ -71,7 +71,7 @@ class UserAccountsTest {
             atReplica.ask("CONFIG SET masterauth " + password);
             atReplica.ask("REPLICAOF 127.0.0.1 " + master.port());
 
-            Await.info(atReplica, "replication", "master_link_status:up");
+            Await.infoContains(atReplica, "replication", "master_link_status:up");
         }
     }
 }

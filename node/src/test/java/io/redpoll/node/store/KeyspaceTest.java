@@ -289,7 +289,7 @@ class KeyspaceTest {
                 store.keyspace.flush(0, () -> {});
             }
             assertEquals(101, reclaimer.pending());
-            var heap = HeapBudget.COMMANDS.open();
+            var heap = HeapBudget.COMMANDS.openAccount();
             heap.charge(heap.bytesMax());
             try {
                 store.set("key", "value");

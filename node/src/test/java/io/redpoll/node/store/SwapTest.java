@@ -94,11 +94,11 @@ class SwapTest {
             writer.send("EVAL \"redis.call('SET', KEYS[1], 'v') redis.log(3, 'has written') while true do end\" 1 k");
             Await.until("the script has written", () -> log.text().contains("has written"));
 
-            MemoryCeiling.PROCESS.promise(LIMIT_BYTES);
+            MemoryCeiling.PROCESS.addPromisedBytes(LIMIT_BYTES);
 
             assertEquals("-OOM the script was stopped because the server is at its memory limit", writer.read());
             assertTrue(writer.ask("EVAL \"return 1\" 1 k").startsWith("-OOM"), "the next script does not begin");
-            MemoryCeiling.PROCESS.promise(-LIMIT_BYTES);
+            MemoryCeiling.PROCESS.addPromisedBytes(-LIMIT_BYTES);
         }
         try (var restarted = TestServers.start("--dir", directory, "--appendonly", "yes");
                 var reader = new RespClient(restarted.port())) {
@@ -119,7 +119,7 @@ class SwapTest {
             assertEquals(0, Swap.PROCESS.bytes());
 
             while (Swap.PROCESS.bytes() < 12 * REGION_BYTES) {
-                MemoryCeiling.PROCESS.promise(REGION_BYTES / 2);
+                MemoryCeiling.PROCESS.addPromisedBytes(REGION_BYTES / 2);
                 defragmenter.round();
                 assertFalse(MemoryCeiling.isAboveLimitWith(0), "the process is above its limit");
             }

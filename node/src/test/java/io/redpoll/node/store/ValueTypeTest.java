@@ -259,7 +259,7 @@ class ValueTypeTest {
             createAll(atMaster);
 
             atReplica.ask("REPLICAOF 127.0.0.1 " + master.port());
-            Await.info(atReplica, "replication", "master_link_status:up");
+            Await.infoContains(atReplica, "replication", "master_link_status:up");
             assertAllExist(atReplica);
 
             assertEquals("+OK", atReplica.ask("REPLICAOF NO ONE"));

@@ -13,7 +13,7 @@ public final class BufferTooLongException extends RuntimeException {
     }
 
     /// Throws this exception if `bytes` is greater than [#BYTES_MAX].
-    public static void check(long bytes) {
+    public static void throwIfTooLong(long bytes) {
         if (bytes > BYTES_MAX) {
             throw new BufferTooLongException(bytes);
         }

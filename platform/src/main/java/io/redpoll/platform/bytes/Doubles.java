@@ -15,35 +15,35 @@ public final class Doubles {
     /// The length of the longest text: a sign, and 17 digits followed by 7 zeros.
     public static final int LENGTH_MAX = 25;
 
-    private static final int DIGITS = 17;
+    private static final int SIGNIFICANT_DIGITS = 17;
     private static final int MANTISSA_BITS = 52;
     private static final long MANTISSA_MASK = (1L << MANTISSA_BITS) - 1;
 
     /// Numbers from this value up to, but not including, 10¹⁷ are written with 128-bit arithmetic, because their
     /// mantissa times a power of ten fits into 128 bits.
-    private static final double WRITE_MIN = 1e-5;
+    private static final double FAST_WRITE_MIN = 1e-5;
 
-    private static final int EXPONENT_MIN = -5;
+    private static final int FAST_WRITE_EXPONENT_MIN = -5;
 
-    private static final double WRITE_MAX = 1e17;
+    private static final double FAST_WRITE_MAX = 1e17;
 
     /// Whole numbers up to this value are written as integers.
-    private static final double WHOLE_MAX = 1L << 62;
+    private static final double INTEGER_FORMAT_MAX = 1L << 62;
 
-    private static final int PLACES_MAX = 18;
-    private static final int READ_DIGITS_MAX = 18;
-    private static final double EXACT_MAX = 1L << 53;
+    private static final int DECIMAL_PLACES_MAX = 18;
+    private static final int FAST_PARSE_DIGITS_MAX = 18;
+    private static final double EXACT_INTEGER_MAX = 1L << 53;
 
-    private static final long[] POWERS = new long[PLACES_MAX + 1];
+    private static final long[] POWERS_OF_TEN = new long[DECIMAL_PLACES_MAX + 1];
 
     static {
-        POWERS[0] = 1;
-        for (int i = 1; i <= PLACES_MAX; i++) {
-            POWERS[i] = POWERS[i - 1] * 10;
+        POWERS_OF_TEN[0] = 1;
+        for (int i = 1; i <= DECIMAL_PLACES_MAX; i++) {
+            POWERS_OF_TEN[i] = POWERS_OF_TEN[i - 1] * 10;
         }
     }
 
-    private static final int TEXT_MAX = 512;
+    private static final int TEXT_BYTES_MAX = 512;
     private static final Pattern DECIMAL = Pattern.compile("[+-]?(\\d+\\.?\\d*|\\.\\d+)([eE][+-]?\\d+)?");
     private static final Pattern HEXADECIMAL =
             Pattern.compile("([+-]?0[xX](?:[0-9a-fA-F]++\\.?[0-9a-fA-F]*|\\.[0-9a-fA-F]+))([pP][+-]?\\d+)?");
@@ -55,11 +55,11 @@ public final class Doubles {
     /// large or too small for a double are not valid (object.c, getDoubleFromObject).
     public static double parse(long address, int length) {
         double quick = parseQuickly(address, length);
-        return Double.isNaN(quick) ? parseText(text(address, length), false) : quick;
+        return Double.isNaN(quick) ? parseText(readText(address, length), false) : quick;
     }
 
     /// Formats a number like `printf("%.*g", digits, value)`. It must not be NaN.
-    public static String withDigits(double value, int digits) {
+    public static String formatWithDigits(double value, int digits) {
         if (Double.isInfinite(value)) {
             return value < 0 ? "-inf" : "inf";
         }
@@ -86,7 +86,7 @@ public final class Doubles {
             return 0;
         }
         double quick = parseQuickly(address + blanks, length - blanks);
-        return Double.isNaN(quick) ? parseText(text(address + blanks, length - blanks), true) : quick;
+        return Double.isNaN(quick) ? parseText(readText(address + blanks, length - blanks), true) : quick;
     }
 
     /// Parses a number such as `0x1.8p4`, whose exponent is optional; NaN for any other text.
@@ -99,8 +99,8 @@ public final class Doubles {
         return value == ' ' || (value >= '\t' && value <= '\r');
     }
 
-    private static String text(long address, int length) {
-        if (length > TEXT_MAX) {
+    private static String readText(long address, int length) {
+        if (length > TEXT_BYTES_MAX) {
             return "";
         }
         var bytes = new byte[length];
@@ -108,18 +108,18 @@ public final class Doubles {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 
-    private static double parseText(String text, boolean takesAnySize) {
+    private static double parseText(String text, boolean allowsOutOfRange) {
         var infinity = INFINITY.matcher(text);
         if (infinity.matches()) {
             return infinity.group(1).equals("-") ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
         }
         double value = DECIMAL.matcher(text).matches() ? Double.parseDouble(text) : parseHexadecimal(text);
-        boolean fits = !Double.isInfinite(value) && (value != 0 || isZero(text));
-        return fits || takesAnySize ? value : Double.NaN;
+        boolean fits = !Double.isInfinite(value) && (value != 0 || hasOnlyZeroDigits(text));
+        return fits || allowsOutOfRange ? value : Double.NaN;
     }
 
     /// Whether all digits before the exponent are 0.
-    private static boolean isZero(String text) {
+    private static boolean hasOnlyZeroDigits(String text) {
         for (int i = 0; i < text.length(); i++) {
             char digit = text.charAt(i);
             if (digit == 'e' || digit == 'E' || digit == 'p' || digit == 'P') {
@@ -154,24 +154,24 @@ public final class Doubles {
                 digits = digits * 10 + digit;
                 significant += significant > 0 || digit > 0 ? 1 : 0;
                 places += places >= 0 ? 1 : 0;
-                if (significant > READ_DIGITS_MAX) {
+                if (significant > FAST_PARSE_DIGITS_MAX) {
                     return Double.NaN;
                 }
             } else {
                 return Double.NaN;
             }
         }
-        if (!hasDigits || places > PLACES_MAX) {
+        if (!hasDigits || places > DECIMAL_PLACES_MAX) {
             return Double.NaN;
         }
-        double value = places <= 0 ? digits : quotient(digits, places);
+        double value = places <= 0 ? digits : divideByPowerOfTen(digits, places);
         return negative ? -value : value;
     }
 
     /// `digits / 10^places`, correctly rounded; NaN if this method cannot compute it.
-    private static double quotient(long digits, int places) {
-        double candidate = (double) digits / POWERS[places];
-        if (digits <= EXACT_MAX || candidate == 0) {
+    private static double divideByPowerOfTen(long digits, int places) {
+        double candidate = (double) digits / POWERS_OF_TEN[places];
+        if (digits <= EXACT_INTEGER_MAX || candidate == 0) {
             return candidate;
         }
         // The error of the candidate m / 2^k is at most two units. The exact error, multiplied by 2^k 10^places, is
@@ -183,15 +183,15 @@ public final class Doubles {
         if (shift <= 0 || isNearEdge) {
             return Double.NaN;
         }
-        long power = POWERS[places];
-        long off = (shift < 64 ? digits << shift : 0) - mantissa * power;
-        while (2 * off > power || (2 * off == power && (bits & 1) != 0)) {
+        long power = POWERS_OF_TEN[places];
+        long error = (shift < 64 ? digits << shift : 0) - mantissa * power;
+        while (2 * error > power || (2 * error == power && (bits & 1) != 0)) {
             bits++;
-            off -= power;
+            error -= power;
         }
-        while (2 * off < -power || (2 * off == -power && (bits & 1) != 0)) {
+        while (2 * error < -power || (2 * error == -power && (bits & 1) != 0)) {
             bits--;
-            off += power;
+            error += power;
         }
         return Double.longBitsToDouble(bits);
     }
@@ -199,7 +199,7 @@ public final class Doubles {
     /// Writes the number and returns its length, at most [#LENGTH_MAX].
     public static int write(long address, double value) {
         double size = Math.abs(value);
-        if (value == Math.rint(value) && size <= WHOLE_MAX && !isNegativeZero(value)) {
+        if (value == Math.rint(value) && size <= INTEGER_FORMAT_MAX && !isNegativeZero(value)) {
             return Numbers.write(address, (long) value);
         }
         if (size == 0 || !(size < Double.POSITIVE_INFINITY)) {
@@ -210,7 +210,7 @@ public final class Doubles {
         }
         int sign = value < 0 ? 1 : 0;
         Memory.putByte(address, (byte) '-');
-        int length = size >= WRITE_MIN && size < WRITE_MAX ? writeShort(address + sign, size) : 0;
+        int length = size >= FAST_WRITE_MIN && size < FAST_WRITE_MAX ? writeShort(address + sign, size) : 0;
         return sign + (length > 0 ? length : writeAny(address + sign, size));
     }
 
@@ -221,12 +221,12 @@ public final class Doubles {
     /// Writes a number that needs at most 15 digits, and returns its length; returns 0 for other numbers. If 15 digits
     /// parse back to the number, removing their trailing zeros gives the shortest form.
     private static int writeShort(long address, double value) {
-        int exponent = Math.max(EXPONENT_MIN, (int) Math.floor(Math.log10(value)));
-        long digits = digits(value, exponent);
-        if (digits >= POWERS[DIGITS]) {
-            digits = digits(value, ++exponent);
-        } else if (digits < POWERS[DIGITS - 1]) {
-            digits = digits(value, --exponent);
+        int exponent = Math.max(FAST_WRITE_EXPONENT_MIN, (int) Math.floor(Math.log10(value)));
+        long digits = significantDigits(value, exponent);
+        if (digits >= POWERS_OF_TEN[SIGNIFICANT_DIGITS]) {
+            digits = significantDigits(value, ++exponent);
+        } else if (digits < POWERS_OF_TEN[SIGNIFICANT_DIGITS - 1]) {
+            digits = significantDigits(value, --exponent);
         }
         digits = (digits + 50) / 100;
         int power = exponent - 14;
@@ -234,27 +234,28 @@ public final class Doubles {
             digits /= 10;
             power++;
         }
-        boolean isExact = power <= 0 && -power <= PLACES_MAX && (double) digits / POWERS[-power] == value;
-        return isExact ? layOut(address, digits, power) : 0;
+        boolean isExact =
+                power <= 0 && -power <= DECIMAL_PLACES_MAX && (double) digits / POWERS_OF_TEN[-power] == value;
+        return isExact ? writeDecimal(address, digits, power) : 0;
     }
 
     private static int writeAny(long address, double value) {
         var shortest = new BigDecimal(Double.toString(value)).stripTrailingZeros();
-        return layOut(address, shortest.unscaledValue().longValueExact(), -shortest.scale());
+        return writeDecimal(address, shortest.unscaledValue().longValueExact(), -shortest.scale());
     }
 
     /// The number divided by `10^(exponent − 16)`, rounded half to even.
-    private static long digits(double value, int exponent) {
+    private static long significantDigits(double value, int exponent) {
         long bits = Double.doubleToRawLongBits(value);
         long mantissa = (bits & MANTISSA_MASK) | (1L << MANTISSA_BITS);
         int shift = MANTISSA_BITS - Math.getExponent(value);
-        int places = DIGITS - 1 - exponent;
-        if (places > PLACES_MAX) {
-            mantissa *= POWERS[places - PLACES_MAX];
-            places = PLACES_MAX;
+        int places = SIGNIFICANT_DIGITS - 1 - exponent;
+        if (places > DECIMAL_PLACES_MAX) {
+            mantissa *= POWERS_OF_TEN[places - DECIMAL_PLACES_MAX];
+            places = DECIMAL_PLACES_MAX;
         }
-        long high = Math.multiplyHigh(mantissa, POWERS[places]);
-        long low = mantissa * POWERS[places];
+        long high = Math.multiplyHigh(mantissa, POWERS_OF_TEN[places]);
+        long low = mantissa * POWERS_OF_TEN[places];
         long whole;
         int comparedToHalf;
         if (shift < 64) {
@@ -273,7 +274,7 @@ public final class Doubles {
     }
 
     /// Writes `digits · 10^power` in the form that Redis chooses since 7.2 (fpconv_dtoa).
-    private static int layOut(long address, long digits, int power) {
+    private static int writeDecimal(long address, long digits, int power) {
         int count = Numbers.write(address, digits);
         int exponent = power + count - 1;
         if (power >= 0 && exponent < count + 7) {

@@ -8,11 +8,11 @@ package io.redpoll.platform.bytes;
 /// choose a pattern and a text for which this would take minutes, such as a long text of `a` and the pattern
 /// `*aaaa…b*`, or a class of a million bytes. So a pattern that needs too many repeated comparisons does not match.
 public final class Glob {
-    private static final int FAILED = -1;
+    private static final int NO_INDEX = -1;
 
     /// The limit for repeated comparisons. It is never reached if the pattern's length times the text's length is below
     /// it.
-    public static final int REPEATED_MAX = 1 << 18;
+    public static final int REPEATED_COMPARISONS_MAX = 1 << 18;
 
     /// A longer character class matches nothing. No class needs more than all 256 bytes, each of them escaped.
     private static final int CLASS_BYTES_MAX = 4096;
@@ -27,48 +27,48 @@ public final class Glob {
     ///
     /// @param ignoresCase whether ASCII letters match in either case
     public static boolean matches(Slice pattern, Slice text, boolean ignoresCase) {
-        return compare(pattern, text, ignoresCase, REPEATED_MAX) > 0;
+        return matchAndCountBytes(pattern, text, ignoresCase, REPEATED_COMPARISONS_MAX) > 0;
     }
 
     /// Like [#matches(Slice, Slice, boolean)], for callers that compare many texts and limit the work for all of them.
     ///
     /// @param repeatedMax how many bytes may be compared again; if more were needed, the pattern does not match
     /// @return how many bytes were compared, at least 1; negative if the pattern does not match
-    public static int compare(Slice pattern, Slice text, boolean ignoresCase, int repeatedMax) {
-        int at = 0;
-        int in = 0;
-        int star = FAILED;
-        int widened = 0;
+    public static int matchAndCountBytes(Slice pattern, Slice text, boolean ignoresCase, int repeatedMax) {
+        int patternIndex = 0;
+        int textIndex = 0;
+        int lastStarIndex = NO_INDEX;
+        int starMatchEnd = 0;
         int repeated = 0;
-        while (in < text.length() && repeated <= repeatedMax) {
-            if (at < pattern.length() && pattern.at(at) == '*') {
-                star = at++;
-                widened = in;
+        while (textIndex < text.length() && repeated <= repeatedMax) {
+            if (patternIndex < pattern.length() && pattern.at(patternIndex) == '*') {
+                lastStarIndex = patternIndex++;
+                starMatchEnd = textIndex;
                 repeated++;
                 continue;
             }
-            int next = FAILED;
-            if (at < pattern.length()) {
-                next = matchElement(pattern, at, text.at(in), ignoresCase);
-                repeated += (next < 0 ? ~next : next) - at - 1; // the other bytes of a class
+            int next = NO_INDEX;
+            if (patternIndex < pattern.length()) {
+                next = matchElement(pattern, patternIndex, text.at(textIndex), ignoresCase);
+                repeated += (next < 0 ? ~next : next) - patternIndex - 1; // the other bytes of a class
             }
             if (next >= 0) {
-                at = next;
-                in++;
-            } else if (star != FAILED) {
-                repeated += in - widened;
-                at = star + 1;
-                in = ++widened;
+                patternIndex = next;
+                textIndex++;
+            } else if (lastStarIndex != NO_INDEX) {
+                repeated += textIndex - starMatchEnd;
+                patternIndex = lastStarIndex + 1;
+                textIndex = ++starMatchEnd;
             } else {
-                return -1 - in - repeated;
+                return -1 - textIndex - repeated;
             }
         }
-        while (at < pattern.length() && pattern.at(at) == '*' && repeated <= repeatedMax) {
-            at++;
+        while (patternIndex < pattern.length() && pattern.at(patternIndex) == '*' && repeated <= repeatedMax) {
+            patternIndex++;
             repeated++;
         }
-        int compared = 1 + in + repeated;
-        return in == text.length() && at == pattern.length() ? compared : -compared;
+        int compared = 1 + textIndex + repeated;
+        return textIndex == text.length() && patternIndex == pattern.length() ? compared : -compared;
     }
 
     /// Matches the pattern element at index `at` against one byte. Returns the index `next` of the following element if
@@ -76,18 +76,18 @@ public final class Glob {
     private static int matchElement(Slice pattern, int at, byte value, boolean ignoresCase) {
         return switch (pattern.at(at)) {
             case '?' -> at + 1;
-            case '[' -> inClass(pattern, at + 1, value, ignoresCase);
+            case '[' -> matchClass(pattern, at + 1, value, ignoresCase);
             case '\\' -> {
                 int literal = at + 1 < pattern.length() ? at + 1 : at;
-                yield same(pattern.at(literal), value, ignoresCase) ? literal + 1 : ~(literal + 1);
+                yield isSameByte(pattern.at(literal), value, ignoresCase) ? literal + 1 : ~(literal + 1);
             }
-            default -> same(pattern.at(at), value, ignoresCase) ? at + 1 : ~(at + 1);
+            default -> isSameByte(pattern.at(at), value, ignoresCase) ? at + 1 : ~(at + 1);
         };
     }
 
     /// As in Redis, a class without a closing bracket extends to the end of the pattern, and the ends of a range may be
     /// in any order (util.c, stringmatchlen).
-    private static int inClass(Slice pattern, int begin, byte value, boolean ignoresCase) {
+    private static int matchClass(Slice pattern, int begin, byte value, boolean ignoresCase) {
         int at = begin;
         boolean isNegated = at < pattern.length() && pattern.at(at) == '^';
         if (isNegated) {
@@ -100,16 +100,16 @@ public final class Glob {
             }
             if (pattern.at(at) == '\\' && at + 1 < pattern.length()) {
                 at++;
-                found |= same(pattern.at(at), value, ignoresCase);
+                found |= isSameByte(pattern.at(at), value, ignoresCase);
                 at++;
             } else if (at + 2 < pattern.length() && pattern.at(at + 1) == '-') {
-                int one = fold(pattern.at(at), ignoresCase);
-                int other = fold(pattern.at(at + 2), ignoresCase);
-                int folded = fold(value, ignoresCase);
+                int one = foldCase(pattern.at(at), ignoresCase);
+                int other = foldCase(pattern.at(at + 2), ignoresCase);
+                int folded = foldCase(value, ignoresCase);
                 found |= folded >= Math.min(one, other) && folded <= Math.max(one, other);
                 at += 3;
             } else {
-                found |= same(pattern.at(at), value, ignoresCase);
+                found |= isSameByte(pattern.at(at), value, ignoresCase);
                 at++;
             }
         }
@@ -117,11 +117,11 @@ public final class Glob {
         return found == isNegated ? ~next : next;
     }
 
-    private static boolean same(byte one, byte other, boolean ignoresCase) {
-        return one == other || (ignoresCase && fold(one, true) == fold(other, true));
+    private static boolean isSameByte(byte one, byte other, boolean ignoresCase) {
+        return one == other || (ignoresCase && foldCase(one, true) == foldCase(other, true));
     }
 
-    private static int fold(byte value, boolean ignoresCase) {
+    private static int foldCase(byte value, boolean ignoresCase) {
         return ignoresCase && value >= 'A' && value <= 'Z' ? value + 32 : value & 0xff;
     }
 }

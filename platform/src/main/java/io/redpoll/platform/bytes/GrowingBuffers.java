@@ -14,17 +14,17 @@ public final class GrowingBuffers {
     /// (`MALLOC_MMAP_THRESHOLD_` in `bin/launch`).
     private static final int LARGE_BYTES = 1 << 20;
 
-    private static final boolean IS_LIMITED = MemoryCeiling.LIMIT_BYTES > 0;
+    private static final boolean HAS_MEMORY_LIMIT = MemoryCeiling.LIMIT_BYTES > 0;
 
     /// The most capacity that a buffer gets beyond what is needed.
     private static final long SPARE_BYTES_MAX =
-            IS_LIMITED ? Math.clamp(MemoryCeiling.LIMIT_BYTES / 256, LARGE_BYTES, 4 << 20) : Integer.MAX_VALUE;
+            HAS_MEMORY_LIMIT ? Math.clamp(MemoryCeiling.LIMIT_BYTES / 256, LARGE_BYTES, 4 << 20) : Integer.MAX_VALUE;
 
     private GrowingBuffers() {}
 
     public static ByteBuf allocate(ByteBufAllocator allocator, int capacity) {
-        MemoryCeiling.poll();
-        return populate(allocator.directBuffer(capacity), 0);
+        MemoryCeiling.measureIfDue();
+        return makeResident(allocator.directBuffer(capacity), 0);
     }
 
     /// Makes room for `bytes` more bytes after the writer index, and keeps those between the reader and the writer
@@ -38,7 +38,7 @@ public final class GrowingBuffers {
         if (needed <= buffer.capacity()) {
             return buffer;
         }
-        BufferTooLongException.check(needed);
+        BufferTooLongException.throwIfTooLong(needed);
         return resize(buffer, (int) (buffer.capacity() + growthBytes(buffer, bytes)));
     }
 
@@ -56,9 +56,9 @@ public final class GrowingBuffers {
     /// Like [#makeRoom(ByteBuf, long)], with an exact capacity of at least the writer index.
     public static ByteBuf resize(ByteBuf buffer, int capacity) {
         if (capacity <= buffer.maxCapacity()) {
-            MemoryCeiling.poll();
+            MemoryCeiling.measureIfDue();
             int before = buffer.capacity();
-            return populate(buffer.capacity(capacity), before);
+            return makeResident(buffer.capacity(capacity), before);
         }
         return move(buffer, allocate(buffer.alloc(), capacity));
     }
@@ -70,8 +70,8 @@ public final class GrowingBuffers {
     }
 
     /// Makes the unused pages of a large buffer resident, from an index on, or replaces the buffer.
-    private static ByteBuf populate(ByteBuf buffer, int from) {
-        if (!IS_LIMITED || buffer.capacity() < LARGE_BYTES) {
+    private static ByteBuf makeResident(ByteBuf buffer, int from) {
+        if (!HAS_MEMORY_LIMIT || buffer.capacity() < LARGE_BYTES) {
             return buffer;
         }
         long address = buffer.memoryAddress() + from;

@@ -11,14 +11,14 @@ import java.lang.foreign.ValueLayout;
 public final class HashSlot {
     public static final int COUNT = 16384;
 
-    private static final long EACH_BYTE = 0x0101_0101_0101_0101L;
-    private static final char[] TABLES = tables();
+    private static final long ONE_IN_EACH_BYTE = 0x0101_0101_0101_0101L;
+    private static final char[] CRC_TABLES = buildCrcTables();
 
     private HashSlot() {}
 
     /// The slot: 0 to [#COUNT] − 1.
     public static int of(long address, int length) {
-        int open = find((byte) '{', address, length);
+        int open = indexOf((byte) '{', address, length);
         if (open < length) {
             int close = open + 1;
             while (close < length && Memory.getByte(address + close) != '}') {
@@ -40,12 +40,12 @@ public final class HashSlot {
 
     /// The index of the first byte that equals `wanted`, or `length` if there is none. Checks eight bytes at a time,
     /// because hardly any key has a hash tag.
-    private static int find(byte wanted, long address, int length) {
-        long pattern = (wanted & 0xff) * EACH_BYTE;
+    private static int indexOf(byte wanted, long address, int length) {
+        long pattern = (wanted & 0xff) * ONE_IN_EACH_BYTE;
         int at = 0;
         for (; at + 8 <= length; at += 8) {
             long zeros = Memory.getLong(address + at) ^ pattern;
-            long found = (zeros - EACH_BYTE) & ~zeros & (EACH_BYTE << 7);
+            long found = (zeros - ONE_IN_EACH_BYTE) & ~zeros & (ONE_IN_EACH_BYTE << 7);
             if (found != 0) {
                 return at + (Long.numberOfTrailingZeros(found) >>> 3);
             }
@@ -64,19 +64,19 @@ public final class HashSlot {
             long word = Memory.getLong(at);
             int first = ((int) word & 0xff) ^ (crc >>> 8);
             int second = ((int) (word >>> 8) & 0xff) ^ (crc & 0xff);
-            crc = TABLES[7 * 256 + first]
-                    ^ TABLES[6 * 256 + second]
-                    ^ TABLES[5 * 256 + ((int) (word >>> 16) & 0xff)]
-                    ^ TABLES[4 * 256 + ((int) (word >>> 24) & 0xff)]
-                    ^ TABLES[3 * 256 + ((int) (word >>> 32) & 0xff)]
-                    ^ TABLES[2 * 256 + ((int) (word >>> 40) & 0xff)]
-                    ^ TABLES[256 + ((int) (word >>> 48) & 0xff)]
-                    ^ TABLES[(int) (word >>> 56) & 0xff];
+            crc = CRC_TABLES[7 * 256 + first]
+                    ^ CRC_TABLES[6 * 256 + second]
+                    ^ CRC_TABLES[5 * 256 + ((int) (word >>> 16) & 0xff)]
+                    ^ CRC_TABLES[4 * 256 + ((int) (word >>> 24) & 0xff)]
+                    ^ CRC_TABLES[3 * 256 + ((int) (word >>> 32) & 0xff)]
+                    ^ CRC_TABLES[2 * 256 + ((int) (word >>> 40) & 0xff)]
+                    ^ CRC_TABLES[256 + ((int) (word >>> 48) & 0xff)]
+                    ^ CRC_TABLES[(int) (word >>> 56) & 0xff];
             at += 8;
             left -= 8;
         }
         while (left > 0) {
-            crc = (char) (crc << 8) ^ TABLES[(crc >>> 8) ^ (Memory.getByte(at) & 0xff)];
+            crc = (char) (crc << 8) ^ CRC_TABLES[(crc >>> 8) ^ (Memory.getByte(at) & 0xff)];
             at++;
             left--;
         }
@@ -84,7 +84,7 @@ public final class HashSlot {
     }
 
     /// Table `k` has the CRC of each byte followed by `k` zero bytes.
-    private static char[] tables() {
+    private static char[] buildCrcTables() {
         var tables = new char[8 * 256];
         for (int value = 0; value < 256; value++) {
             int crc = value << 8;

@@ -9,9 +9,9 @@ import java.security.SecureRandom;
 /// multiplicative hash is not enough: scan cursors show the leading bits of hashes, and a client could compute its
 /// secret from them. Libraries have SipHash only for bytes in the heap.
 public final class KeyHash {
-    private static final SecureRandom SECRETS = new SecureRandom();
-    private static final long SECRET_LOW = SECRETS.nextLong();
-    private static final long SECRET_HIGH = SECRETS.nextLong();
+    private static final SecureRandom RANDOM = new SecureRandom();
+    private static final long SECRET_LOW = RANDOM.nextLong();
+    private static final long SECRET_HIGH = RANDOM.nextLong();
     private static final int FINAL_ROUNDS = 3;
 
     private KeyHash() {}
@@ -26,7 +26,7 @@ public final class KeyHash {
         long v1 = secretHigh ^ 0x646f72616e646f6dL;
         long v2 = secretLow ^ 0x6c7967656e657261L;
         long v3 = secretHigh ^ 0x7465646279746573L;
-        long last = rest(address, length) | (long) length << 56;
+        long last = tailBytesAsLong(address, length) | (long) length << 56;
         for (long at = address, left = length; left >= 0; at += 8, left -= 8) {
             long word = left >= 8 ? Memory.getLong(at) : last;
             v3 ^= word;
@@ -57,7 +57,7 @@ public final class KeyHash {
     }
 
     /// The 0 to 7 bytes after the last whole word, as a little-endian number.
-    private static long rest(long address, int length) {
+    private static long tailBytesAsLong(long address, int length) {
         if (length >= 8) {
             return Memory.getLong(address + length - 8) >>> 8 >>> (56 - 8 * (length & 7));
         }

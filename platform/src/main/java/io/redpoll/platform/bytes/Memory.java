@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
 /// may be unaligned. Safe to call from any thread; the caller must order accesses between threads, with a slot lock or
 /// a `VarHandle`.
 public final class Memory {
-    private static final MemorySegment ALL = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
-    private static final VarHandle LONG = handle(ValueLayout.JAVA_LONG_UNALIGNED);
-    private static final VarHandle INT = handle(ValueLayout.JAVA_INT_UNALIGNED);
-    private static final VarHandle SHORT = handle(ValueLayout.JAVA_SHORT_UNALIGNED);
-    private static final VarHandle BYTE = handle(ValueLayout.JAVA_BYTE);
+    private static final MemorySegment ADDRESS_SPACE = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
+    private static final VarHandle LONG = littleEndianHandle(ValueLayout.JAVA_LONG_UNALIGNED);
+    private static final VarHandle INT = littleEndianHandle(ValueLayout.JAVA_INT_UNALIGNED);
+    private static final VarHandle SHORT = littleEndianHandle(ValueLayout.JAVA_SHORT_UNALIGNED);
+    private static final VarHandle BYTE = littleEndianHandle(ValueLayout.JAVA_BYTE);
 
     /// Below this many bytes, a loop of 8-byte moves is faster than the general copy.
-    private static final int SMALL = 64;
+    private static final int SMALL_COPY_BYTES_MAX = 64;
 
     /// Set by tests before anything is allocated.
     private static @Nullable MemoryChecker checker;
@@ -29,17 +29,17 @@ public final class Memory {
     private Memory() {}
 
     /// The methods of [MemorySegment] find the same handle, but the JVM would have to compile that for each access.
-    private static VarHandle handle(ValueLayout layout) {
+    private static VarHandle littleEndianHandle(ValueLayout layout) {
         return layout.withOrder(ByteOrder.LITTLE_ENDIAN).varHandle().withInvokeExactBehavior();
     }
 
     /// Sets the checker for all further accesses, if assertions are on.
-    public static void check(MemoryChecker by) {
-        checker = by;
+    public static void setChecker(MemoryChecker newChecker) {
+        checker = newChecker;
     }
 
     /// For assertions in allocators: tells the checker that a block was allocated. Always true.
-    public static boolean allocated(long address, long length) {
+    public static boolean reportAllocated(long address, long length) {
         var activeChecker = checker;
         if (activeChecker != null) {
             activeChecker.allocated(address, length);
@@ -48,7 +48,7 @@ public final class Memory {
     }
 
     /// For assertions in allocators: tells the checker that a block was freed. Always true.
-    public static boolean freed(long address, long length) {
+    public static boolean reportFreed(long address, long length) {
         var activeChecker = checker;
         if (activeChecker != null) {
             activeChecker.freed(address, length);
@@ -66,60 +66,60 @@ public final class Memory {
 
     public static byte getByte(long address) {
         assert isLive(address, 1);
-        return (byte) BYTE.get(ALL, address);
+        return (byte) BYTE.get(ADDRESS_SPACE, address);
     }
 
     public static short getShort(long address) {
         assert isLive(address, 2);
-        return (short) SHORT.get(ALL, address);
+        return (short) SHORT.get(ADDRESS_SPACE, address);
     }
 
     public static int getInt(long address) {
         assert isLive(address, 4);
-        return (int) INT.get(ALL, address);
+        return (int) INT.get(ADDRESS_SPACE, address);
     }
 
     public static long getLong(long address) {
         assert isLive(address, 8);
-        return (long) LONG.get(ALL, address);
+        return (long) LONG.get(ADDRESS_SPACE, address);
     }
 
     public static void putByte(long address, byte value) {
         assert isLive(address, 1);
-        BYTE.set(ALL, address, value);
+        BYTE.set(ADDRESS_SPACE, address, value);
     }
 
     public static void putShort(long address, short value) {
         assert isLive(address, 2);
-        SHORT.set(ALL, address, value);
+        SHORT.set(ADDRESS_SPACE, address, value);
     }
 
     public static void putInt(long address, int value) {
         assert isLive(address, 4);
-        INT.set(ALL, address, value);
+        INT.set(ADDRESS_SPACE, address, value);
     }
 
     public static void putLong(long address, long value) {
         assert isLive(address, 8);
-        LONG.set(ALL, address, value);
+        LONG.set(ADDRESS_SPACE, address, value);
     }
 
     /// Like [#getLong(long)], for memory that may have been freed: used by allocators, and for prefetching without a
     /// lock.
     public static long getLongUnchecked(long address) {
-        return (long) LONG.get(ALL, address);
+        return (long) LONG.get(ADDRESS_SPACE, address);
     }
 
     /// Like [#putLong(long, long)], for allocators.
     public static void putLongUnchecked(long address, long value) {
-        LONG.set(ALL, address, value);
+        LONG.set(ADDRESS_SPACE, address, value);
     }
 
     /// Copies between two ranges that do not overlap.
     public static void copy(long from, long to, long length) {
         assert isLive(from, length) && isLive(to, length);
-        if (length > SMALL) {
-            MemorySegment.copy(ALL, from, ALL, to, length);
+        if (length > SMALL_COPY_BYTES_MAX) {
+            MemorySegment.copy(ADDRESS_SPACE, from, ADDRESS_SPACE, to, length);
             return;
         }
         int moved = 0;
@@ -143,34 +143,34 @@ public final class Memory {
     /// Copies between two ranges that may overlap.
     public static void move(long from, long to, long length) {
         assert isLive(from, length) && isLive(to, length);
-        MemorySegment.copy(ALL, from, ALL, to, length);
+        MemorySegment.copy(ADDRESS_SPACE, from, ADDRESS_SPACE, to, length);
     }
 
     public static void copy(byte[] from, int offset, long to, int length) {
         assert isLive(to, length);
-        MemorySegment.copy(from, offset, ALL, ValueLayout.JAVA_BYTE, to, length);
+        MemorySegment.copy(from, offset, ADDRESS_SPACE, ValueLayout.JAVA_BYTE, to, length);
     }
 
     /// Copies the remaining bytes, and leaves the position of the buffer as it is.
     public static void copy(ByteBuffer from, long to) {
         assert isLive(to, from.remaining());
-        MemorySegment.copy(MemorySegment.ofBuffer(from), 0, ALL, to, from.remaining());
+        MemorySegment.copy(MemorySegment.ofBuffer(from), 0, ADDRESS_SPACE, to, from.remaining());
     }
 
     public static void copy(long from, byte[] to, int offset, int length) {
         assert isLive(from, length);
-        MemorySegment.copy(ALL, ValueLayout.JAVA_BYTE, from, to, offset, length);
+        MemorySegment.copy(ADDRESS_SPACE, ValueLayout.JAVA_BYTE, from, to, offset, length);
     }
 
     public static void fill(long address, long length, byte value) {
         assert isLive(address, length);
-        ALL.asSlice(address, length).fill(value);
+        ADDRESS_SPACE.asSlice(address, length).fill(value);
     }
 
     /// A segment over `length` bytes, for calls that take segments or byte buffers.
     public static MemorySegment segment(long address, long length) {
         assert isLive(address, length);
-        return ALL.asSlice(address, length);
+        return ADDRESS_SPACE.asSlice(address, length);
     }
 
     public static boolean equal(long one, long other, int length) {

@@ -1,7 +1,7 @@
 package io.redpoll.platform.bytes;
 
 /// Keeps track of allocated off-heap memory, in order to detect invalid accesses immediately. Tests install one with
-/// [Memory#check(MemoryChecker)]; without assertions (`-ea`) it is never called.
+/// [Memory#setChecker(MemoryChecker)]; without assertions (`-ea`) it is never called.
 ///
 /// Accesses to memory that was never reported, such as Netty's buffers, are always valid. Called by any thread.
 public interface MemoryChecker {

@@ -14,13 +14,13 @@ public final class NativeBytes {
 
     /// Copies the bytes; the result is valid until the next call.
     public Slice of(byte[] bytes) {
-        var copy = room(bytes.length);
+        var copy = reserve(bytes.length);
         Memory.copy(bytes, 0, copy.address(), bytes.length);
         return copy;
     }
 
     /// Memory for this many bytes, which the caller fills; valid until the next call.
-    public Slice room(int length) {
+    public Slice reserve(int length) {
         if (length > memory.byteSize()) {
             memory = Arena.ofAuto().allocate(Math.max(length, memory.byteSize() * 2));
         }

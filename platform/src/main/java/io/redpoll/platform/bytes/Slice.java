@@ -19,12 +19,12 @@ public final class Slice {
     /// strings.
     public static final int TEXT_BYTES_MAX = 64 * 1024;
 
-    private static final int UNKNOWN = -1;
+    private static final int SLOT_UNKNOWN = -1;
 
     private long address;
     private int length;
-    private int slot = UNKNOWN;
-    private boolean hashed;
+    private int slot = SLOT_UNKNOWN;
+    private boolean isHashed;
     private long hash;
 
     /// An empty view, which can be set later.
@@ -45,8 +45,8 @@ public final class Slice {
     public Slice point(long address, int length) {
         this.address = address;
         this.length = length;
-        this.slot = UNKNOWN;
-        this.hashed = false;
+        this.slot = SLOT_UNKNOWN;
+        this.isHashed = false;
         return this;
     }
 
@@ -55,7 +55,7 @@ public final class Slice {
         this.address = address;
         this.length = length;
         this.hash = hash;
-        this.hashed = true;
+        this.isHashed = true;
         this.slot = slot;
         return this;
     }
@@ -65,7 +65,7 @@ public final class Slice {
         this.length = other.length;
         this.slot = other.slot;
         this.hash = other.hash;
-        this.hashed = other.hashed;
+        this.isHashed = other.isHashed;
         return this;
     }
 
@@ -88,16 +88,16 @@ public final class Slice {
 
     /// [KeyHash] of the bytes, computed once.
     public long hash() {
-        if (!hashed) {
+        if (!isHashed) {
             hash = KeyHash.of(address, length);
-            hashed = true;
+            isHashed = true;
         }
         return hash;
     }
 
     /// [HashSlot] of the bytes, computed once.
     public int slot() {
-        if (slot == UNKNOWN) {
+        if (slot == SLOT_UNKNOWN) {
             slot = HashSlot.of(address, length);
         }
         return slot;
@@ -111,14 +111,14 @@ public final class Slice {
             return false;
         }
         for (int i = 0; i < length; i++) {
-            if (fold(at(i)) != fold((byte) word.charAt(i))) {
+            if (toLowerCase(at(i)) != toLowerCase((byte) word.charAt(i))) {
                 return false;
             }
         }
         return true;
     }
 
-    private static int fold(byte value) {
+    private static int toLowerCase(byte value) {
         return value >= 'A' && value <= 'Z' ? value + 32 : value;
     }
 
@@ -146,9 +146,9 @@ public final class Slice {
 
     /// Like [#toBytes()], with another limit.
     ///
-    /// @throws TextTooLongException if there are more than `max` bytes
-    public byte[] toBytes(int max) {
-        if (length > max) {
+    /// @throws TextTooLongException if there are more than `bytesMax` bytes
+    public byte[] toBytes(int bytesMax) {
+        if (length > bytesMax) {
             throw new TextTooLongException(length);
         }
         var bytes = new byte[length];
@@ -158,9 +158,9 @@ public final class Slice {
 
     /// The first bytes decoded as UTF-8, for messages.
     ///
-    /// @param max the maximum number of bytes to decode
-    public String begin(int max) {
-        var bytes = new byte[Math.min(length, max)];
+    /// @param bytesMax the maximum number of bytes to decode
+    public String begin(int bytesMax) {
+        var bytes = new byte[Math.min(length, bytesMax)];
         Memory.copy(address, bytes, 0, bytes.length);
         return new String(bytes, StandardCharsets.UTF_8);
     }

@@ -34,8 +34,8 @@ public final class SwappedBuffer extends UnpooledUnsafeDirectByteBuf {
     }
 
     /// Without this call, no buffer moves to a file.
-    public static void enable(Mapper next) {
-        mapper = next;
+    public static void enable(Mapper newMapper) {
+        mapper = newMapper;
     }
 
     /// Returns an empty buffer; null if the disk has no room.
@@ -64,11 +64,11 @@ public final class SwappedBuffer extends UnpooledUnsafeDirectByteBuf {
     }
 
     @Override
-    public ByteBuf capacity(int next) {
-        checkNewCapacity(next);
-        trimIndicesToCapacity(next);
-        USED_BYTES.addAndGet((long) next - capacity());
-        unusedBytes = maxCapacity() - next;
+    public ByteBuf capacity(int newCapacity) {
+        checkNewCapacity(newCapacity);
+        trimIndicesToCapacity(newCapacity);
+        USED_BYTES.addAndGet((long) newCapacity - capacity());
+        unusedBytes = maxCapacity() - newCapacity;
         return this;
     }
 

@@ -11,8 +11,8 @@ import java.util.HexFormat;
 public final class Xxh3 {
     private static final int SECRET_BYTES = 192;
     private static final int STRIPE_BYTES = 64;
-    private static final int STRIPES = (SECRET_BYTES - STRIPE_BYTES) / 8;
-    private static final int BLOCK_BYTES = STRIPES * STRIPE_BYTES;
+    private static final int STRIPES_PER_BLOCK = (SECRET_BYTES - STRIPE_BYTES) / 8;
+    private static final int BLOCK_BYTES = STRIPES_PER_BLOCK * STRIPE_BYTES;
 
     private static final long PRIME32_1 = 0x9e3779b1L;
     private static final long PRIME32_2 = 0x85ebca77L;
@@ -25,7 +25,7 @@ public final class Xxh3 {
     private static final long PRIME_MX1 = 0x165667919e3779f9L;
     private static final long PRIME_MX2 = 0x9fb21c651e98df25L;
 
-    private static final long SECRET = Slice.of(HexFormat.of()
+    private static final long SECRET_ADDRESS = Slice.of(HexFormat.of()
                     .parseHex("b8fe6c3923a44bbe7c01812cf721ad1cded46de9839097db7240a4a4b7b3671f"
                             + "cb79e64eccc0e578825ad07dccff7221b8084674f743248ee03590e6813a264c"
                             + "3c2852bb91c300cb88d0658b1b532ea371644897a20df94e3819ef46a9deacd8"
@@ -38,7 +38,7 @@ public final class Xxh3 {
 
     public static long of(long address, int length) {
         if (length > 240) {
-            return ofLong(address, length);
+            return ofMoreThan240(address, length);
         }
         if (length > 128) {
             return ofUpTo240(address, length);
@@ -51,14 +51,14 @@ public final class Xxh3 {
 
     private static long ofUpTo16(long address, int length) {
         if (length > 8) {
-            long low = Memory.getLong(address) ^ secret(24) ^ secret(32);
-            long high = Memory.getLong(address + length - 8) ^ secret(40) ^ secret(48);
-            return avalanche(length + Long.reverseBytes(low) + high + fold(low, high));
+            long low = Memory.getLong(address) ^ secretWordAt(24) ^ secretWordAt(32);
+            long high = Memory.getLong(address + length - 8) ^ secretWordAt(40) ^ secretWordAt(48);
+            return avalanche(length + Long.reverseBytes(low) + high + multiplyAndFold(low, high));
         }
         if (length >= 4) {
             long first = Memory.getInt(address);
             long last = Memory.getInt(address + length - 4) & 0xffff_ffffL;
-            long mixed = (last + (first << 32)) ^ secret(8) ^ secret(16);
+            long mixed = (last + (first << 32)) ^ secretWordAt(8) ^ secretWordAt(16);
             mixed ^= Long.rotateLeft(mixed, 49) ^ Long.rotateLeft(mixed, 24);
             mixed *= PRIME_MX2;
             mixed ^= (mixed >>> 35) + length;
@@ -70,16 +70,16 @@ public final class Xxh3 {
                     | ((Memory.getByte(address + (length >> 1)) & 0xffL) << 24)
                     | (Memory.getByte(address + length - 1) & 0xffL)
                     | ((long) length << 8);
-            return avalancheXxh64(mixed ^ ((secret(0) & 0xffff_ffffL) ^ (secret(0) >>> 32)));
+            return avalancheXxh64(mixed ^ ((secretWordAt(0) & 0xffff_ffffL) ^ (secretWordAt(0) >>> 32)));
         }
-        return avalancheXxh64(secret(56) ^ secret(64));
+        return avalancheXxh64(secretWordAt(56) ^ secretWordAt(64));
     }
 
     private static long ofUpTo128(long address, int length) {
         long sum = length * PRIME64_1;
         for (int i = (length - 1) >> 5; i >= 0; i--) {
-            sum += mix(address + 16L * i, 32 * i);
-            sum += mix(address + length - 16L * (i + 1), 32 * i + 16);
+            sum += mix16Bytes(address + 16L * i, 32 * i);
+            sum += mix16Bytes(address + length - 16L * (i + 1), 32 * i + 16);
         }
         return avalanche(sum);
     }
@@ -87,26 +87,26 @@ public final class Xxh3 {
     private static long ofUpTo240(long address, int length) {
         long sum = length * PRIME64_1;
         for (int i = 0; i < 8; i++) {
-            sum += mix(address + 16L * i, 16 * i);
+            sum += mix16Bytes(address + 16L * i, 16 * i);
         }
         sum = avalanche(sum);
         for (int i = 8; i < length >> 4; i++) {
-            sum += mix(address + 16L * i, 16 * (i - 8) + 3);
+            sum += mix16Bytes(address + 16L * i, 16 * (i - 8) + 3);
         }
-        return avalanche(sum + mix(address + length - 16, 136 - 17));
+        return avalanche(sum + mix16Bytes(address + length - 16, 136 - 17));
     }
 
-    private static long ofLong(long address, int length) {
+    private static long ofMoreThan240(long address, int length) {
         long[] sums = {PRIME32_3, PRIME64_1, PRIME64_2, PRIME64_3, PRIME64_4, PRIME32_2, PRIME64_5, PRIME32_1};
         long last = address + length - STRIPE_BYTES;
         long at = address;
         for (; at + BLOCK_BYTES < address + length; at += BLOCK_BYTES) {
-            for (int stripe = 0; stripe < STRIPES; stripe++) {
+            for (int stripe = 0; stripe < STRIPES_PER_BLOCK; stripe++) {
                 accumulate(sums, at + (long) stripe * STRIPE_BYTES, 8 * stripe);
             }
             for (int i = 0; i < 8; i++) {
                 long sum = sums[i];
-                sums[i] = (sum ^ (sum >>> 47) ^ secret(SECRET_BYTES - STRIPE_BYTES + 8 * i)) * PRIME32_1;
+                sums[i] = (sum ^ (sum >>> 47) ^ secretWordAt(SECRET_BYTES - STRIPE_BYTES + 8 * i)) * PRIME32_1;
             }
         }
         for (int stripe = 0; at + STRIPE_BYTES < address + length; at += STRIPE_BYTES, stripe++) {
@@ -115,25 +115,27 @@ public final class Xxh3 {
         accumulate(sums, last, SECRET_BYTES - STRIPE_BYTES - 7);
         long sum = length * PRIME64_1;
         for (int i = 0; i < 8; i += 2) {
-            sum += fold(sums[i] ^ secret(11 + 8 * i), sums[i + 1] ^ secret(19 + 8 * i));
+            sum += multiplyAndFold(sums[i] ^ secretWordAt(11 + 8 * i), sums[i + 1] ^ secretWordAt(19 + 8 * i));
         }
         return avalanche(sum);
     }
 
-    private static void accumulate(long[] sums, long stripe, int secret) {
+    private static void accumulate(long[] sums, long stripe, int secretOffset) {
         for (int i = 0; i < 8; i++) {
             long word = Memory.getLong(stripe + 8L * i);
-            long keyed = word ^ secret(secret + 8 * i);
+            long keyed = word ^ secretWordAt(secretOffset + 8 * i);
             sums[i ^ 1] += word;
             sums[i] += (keyed & 0xffff_ffffL) * (keyed >>> 32);
         }
     }
 
-    private static long mix(long address, int secret) {
-        return fold(Memory.getLong(address) ^ secret(secret), Memory.getLong(address + 8) ^ secret(secret + 8));
+    private static long mix16Bytes(long address, int secretOffset) {
+        return multiplyAndFold(
+                Memory.getLong(address) ^ secretWordAt(secretOffset),
+                Memory.getLong(address + 8) ^ secretWordAt(secretOffset + 8));
     }
 
-    private static long fold(long one, long other) {
+    private static long multiplyAndFold(long one, long other) {
         return (one * other) ^ Math.unsignedMultiplyHigh(one, other);
     }
 
@@ -148,7 +150,7 @@ public final class Xxh3 {
         return mixed ^ (mixed >>> 32);
     }
 
-    private static long secret(int offset) {
-        return Memory.getLong(SECRET + offset);
+    private static long secretWordAt(int offset) {
+        return Memory.getLong(SECRET_ADDRESS + offset);
     }
 }

@@ -17,7 +17,7 @@ import java.util.Set;
 /// operator may have chosen it.
 public final class PrivateFiles {
     /// Mode 600.
-    public static final Set<PosixFilePermission> OWNER = Set.copyOf(PosixFilePermissions.fromString("rw-------"));
+    public static final Set<PosixFilePermission> OWNER_ONLY = Set.copyOf(PosixFilePermissions.fromString("rw-------"));
 
     /// Mode 640.
     public static final Set<PosixFilePermission> OWNER_AND_GROUP =
@@ -27,7 +27,7 @@ public final class PrivateFiles {
 
     /// Opens a file. If that creates the file, its mode is 600.
     public static FileChannel open(Path file, OpenOption... options) throws IOException {
-        return FileChannel.open(file, Set.of(options), PosixFilePermissions.asFileAttribute(OWNER));
+        return FileChannel.open(file, Set.of(options), PosixFilePermissions.asFileAttribute(OWNER_ONLY));
     }
 
     /// Creates an empty file that will be renamed to `replaced`, with the mode of that file. Opens it for writing.
@@ -50,12 +50,12 @@ public final class PrivateFiles {
     }
 
     /// Sets mode 600 on the files in a directory, for files that a library has created.
-    public static void restrictFiles(Path directory) throws IOException {
+    public static void restrictFilesToOwner(Path directory) throws IOException {
         try (var files = Files.newDirectoryStream(directory, Files::isRegularFile)) {
             for (var file : files) {
                 try {
-                    if (!Files.getPosixFilePermissions(file).equals(OWNER)) {
-                        Files.setPosixFilePermissions(file, OWNER);
+                    if (!Files.getPosixFilePermissions(file).equals(OWNER_ONLY)) {
+                        Files.setPosixFilePermissions(file, OWNER_ONLY);
                     }
                 } catch (NoSuchFileException e) {
                     // The library has renamed or deleted it meanwhile.

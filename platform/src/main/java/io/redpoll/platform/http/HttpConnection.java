@@ -51,12 +51,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
     private final InetAddress peer;
     private final HttpListener.Limits limits;
     private final HttpListener.Handler handler;
-    private final Executor threads;
+    private final Executor handlerExecutor;
     private final Consumer<HttpConnection> onEnd;
 
     private @Nullable HttpExchange exchange;
-    private @Nullable Future<?> timeout;
-    private int headers;
+    private @Nullable Future<?> timeoutTask;
+    private int headerCount;
     private int bodyBytesMax;
     private boolean isReading = true;
     private boolean isAnswering;
@@ -66,13 +66,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
             SocketChannel channel,
             HttpListener.Limits limits,
             HttpListener.Handler handler,
-            Executor threads,
+            Executor handlerExecutor,
             Consumer<HttpConnection> onEnd) {
         this.channel = channel;
         this.peer = channel.remoteAddress().getAddress();
         this.limits = limits;
         this.handler = handler;
-        this.threads = threads;
+        this.handlerExecutor = handlerExecutor;
         this.onEnd = onEnd;
     }
 
@@ -89,7 +89,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
     }
 
     private void checkHeader(CharSequence name) {
-        if (++headers > HEADERS_MAX) {
+        if (++headerCount > HEADERS_MAX) {
             throw new TooLongHttpHeaderException("more than " + HEADERS_MAX + " headers");
         }
         DefaultHttpHeadersFactory.headersFactory().getNameValidator().validateName(name);
@@ -97,14 +97,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
 
     /// Gives the decoder one line at a time, and refuses a request with too many.
     private final class LineLimit extends SimpleChannelInboundHandler<ByteBuf> {
-        private long lines;
+        private long lineCount;
 
         @Override
         protected void channelRead0(ChannelHandlerContext context, ByteBuf received) {
             while (isReading && received.isReadable()) {
                 int length = received.bytesBefore((byte) '\n') + 1;
-                if (length > 0 && ++lines > LINES_MAX + (long) LINES_PER_BODY_BYTE * bodyBytesMax) {
-                    refuse(new TooLongHttpHeaderException("too many lines"));
+                if (length > 0 && ++lineCount > LINES_MAX + (long) LINES_PER_BODY_BYTE * bodyBytesMax) {
+                    refuseRequest(new TooLongHttpHeaderException("too many lines"));
                 } else {
                     context.fireChannelRead(received.readRetainedSlice(length > 0 ? length : received.readableBytes()));
                 }
@@ -117,7 +117,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
     }
 
     /// Whether the connection waits for its peer to send the request or to receive the answer.
-    boolean isWaiting() {
+    boolean isWaitingForPeer() {
         return !isAnswering;
     }
 
@@ -135,7 +135,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
             return;
         }
         if (part.decoderResult().isFailure()) {
-            refuse(part.decoderResult().cause());
+            refuseRequest(part.decoderResult().cause());
             return;
         }
         if (part instanceof HttpRequest request) {
@@ -143,12 +143,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
         }
         var current = exchange;
         if (current != null && part instanceof HttpContent content) {
-            boolean fits = current.addToBody(ByteBufUtil.getBytes(content.content()), bodyBytesMax);
+            boolean fits = current.tryAddToBody(ByteBufUtil.getBytes(content.content()), bodyBytesMax);
             if (!fits || content instanceof LastHttpContent) {
                 stopReading();
                 stopTimeout();
                 isAnswering = true;
-                threads.execute(() -> answer(current));
+                handlerExecutor.execute(() -> runHandler(current));
             }
         }
     }
@@ -159,11 +159,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
             bodyBytesMax = handler.bodyBytesMax(begun);
             exchange = begun;
         } catch (URISyntaxException e) {
-            refuse(e);
+            refuseRequest(e);
         }
     }
 
-    private void refuse(Throwable reason) {
+    private void refuseRequest(Throwable reason) {
         stopReading();
         var status = switch (reason) {
             case TooLongHttpLineException _ -> HttpResponseStatus.REQUEST_URI_TOO_LONG;
@@ -180,21 +180,21 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
     }
 
     /// Runs on a virtual thread.
-    private void answer(HttpExchange current) {
+    private void runHandler(HttpExchange current) {
         try {
             handler.answer(current);
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.FINE, "Cannot answer an HTTP request", e);
         } finally {
             try {
-                channel.eventLoop().execute(() -> answered(current));
+                channel.eventLoop().execute(() -> onHandlerFinished(current));
             } catch (RejectedExecutionException closed) {
                 // The listener has closed all connections.
             }
         }
     }
 
-    private void answered(HttpExchange current) {
+    private void onHandlerFinished(HttpExchange current) {
         isAnswering = false;
         startTimeout();
         current.closeWhenSent();
@@ -202,12 +202,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
     }
 
     private void startTimeout() {
-        timeout = channel.eventLoop().schedule(this::abort, limits.timeout().toNanos(), TimeUnit.NANOSECONDS);
+        timeoutTask = channel.eventLoop().schedule(this::abort, limits.timeout().toNanos(), TimeUnit.NANOSECONDS);
     }
 
     private void stopTimeout() {
-        if (timeout != null) {
-            timeout.cancel(false);
+        if (timeoutTask != null) {
+            timeoutTask.cancel(false);
         }
     }
 

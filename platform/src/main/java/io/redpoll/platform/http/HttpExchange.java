@@ -31,7 +31,7 @@ public final class HttpExchange {
     private final int localPort;
     private final HttpRequest request;
     private final URI uri;
-    private final Duration timeout;
+    private final Duration writeTimeout;
     private final HttpHeaders responseHeaders = new DefaultHttpHeaders();
 
     /// Null if the body is too long.
@@ -39,12 +39,12 @@ public final class HttpExchange {
 
     private @Nullable ChannelFuture lastWrite;
 
-    HttpExchange(SocketChannel channel, HttpRequest request, URI uri, Duration timeout) {
+    HttpExchange(SocketChannel channel, HttpRequest request, URI uri, Duration writeTimeout) {
         this.channel = channel;
         this.localPort = channel.localAddress().getPort();
         this.request = request;
         this.uri = uri;
-        this.timeout = timeout;
+        this.writeTimeout = writeTimeout;
         responseHeaders.set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
     }
 
@@ -82,7 +82,7 @@ public final class HttpExchange {
     }
 
     /// Returns false if the body is too long.
-    boolean addToBody(byte[] bytes, int bytesMax) {
+    boolean tryAddToBody(byte[] bytes, int bytesMax) {
         if (body != null && bytes.length <= bytesMax - body.size()) {
             body.writeBytes(bytes);
         } else {
@@ -97,9 +97,9 @@ public final class HttpExchange {
     }
 
     /// Sends the whole response, without waiting for the peer. The content must not be changed any more.
-    public void send(int code, byte[] content) {
+    public void send(int statusCode, byte[] content) {
         var sent = method().equals("HEAD") ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(content);
-        var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(code), sent);
+        var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(statusCode), sent);
         response.headers().set(responseHeaders).setInt(HttpHeaderNames.CONTENT_LENGTH, content.length);
         lastWrite = channel.writeAndFlush(response);
     }
@@ -113,11 +113,11 @@ public final class HttpExchange {
     /// Sends more content after [#beginStream()], and waits until the operating system has taken it.
     ///
     /// @throws IOException if the peer has closed the connection, or does not read in time
-    public void stream(byte[] content) throws IOException {
+    public void writeToStream(byte[] content) throws IOException {
         var write = channel.writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(content)));
         lastWrite = write;
         try {
-            if (!write.await(timeout.toMillis()) || !write.isSuccess()) {
+            if (!write.await(writeTimeout.toMillis()) || !write.isSuccess()) {
                 throw new IOException("the peer does not receive the response", write.cause());
             }
         } catch (InterruptedException closed) {
@@ -127,7 +127,7 @@ public final class HttpExchange {
     }
 
     /// Whether a response has begun.
-    public boolean isAnswered() {
+    public boolean hasResponseBegun() {
         return lastWrite != null;
     }
 

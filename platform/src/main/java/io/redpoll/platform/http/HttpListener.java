@@ -52,7 +52,7 @@ public final class HttpListener implements AutoCloseable {
     private static final int UNCHECKED_CONNECTIONS_MAX = 16;
 
     /// How much is read from one connection before the others. With TLS, each 23 bytes may be a record to decrypt.
-    private static final int TURN_BYTES = 4 << 10;
+    private static final int BYTES_PER_READ_MAX = 4 << 10;
 
     /// As in Redis. A health check waits for the TLS handshakes of all connections before it, even abandoned ones.
     private static final int BACKLOG = 511;
@@ -77,8 +77,8 @@ public final class HttpListener implements AutoCloseable {
     private final Limits limits;
     private final EventLoopGroup loop =
             new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    private final Channel listening;
+    private final ExecutorService handlerExecutor = Executors.newVirtualThreadPerTaskExecutor();
+    private final Channel serverChannel;
 
     /// Oldest first. Used only by the event loop.
     private final Set<HttpConnection> connections = new LinkedHashSet<>();
@@ -99,17 +99,17 @@ public final class HttpListener implements AutoCloseable {
                 .childOption(ChannelOption.ALLOCATOR, new UnpooledByteBufAllocator(false))
                 .childOption(
                         ChannelOption.RECVBUF_ALLOCATOR,
-                        new FixedRecvByteBufAllocator(TURN_BYTES).maxMessagesPerRead(1))
+                        new FixedRecvByteBufAllocator(BYTES_PER_READ_MAX).maxMessagesPerRead(1))
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
-                        admit(channel, tls, handler);
+                        admitConnection(channel, tls, handler);
                     }
                 })
                 .bind(address)
                 .awaitUninterruptibly();
-        listening = bound.channel();
+        serverChannel = bound.channel();
         if (!bound.isSuccess()) {
             close();
             throw bound.cause() instanceof IOException e
@@ -120,17 +120,17 @@ public final class HttpListener implements AutoCloseable {
     }
 
     /// Converts the value of a directive: a single address, or `*` for all, including those of IPv6.
-    public static InetSocketAddress address(String host, int port) {
+    public static InetSocketAddress bindAddress(String host, int port) {
         return host.equals("*") ? new InetSocketAddress(port) : new InetSocketAddress(host, port);
     }
 
     public InetSocketAddress localAddress() {
-        return (InetSocketAddress) listening.localAddress();
+        return (InetSocketAddress) serverChannel.localAddress();
     }
 
-    private void admit(SocketChannel channel, @Nullable SslContext tls, Handler handler) {
+    private void admitConnection(SocketChannel channel, @Nullable SslContext tls, Handler handler) {
         TcpSocketBudget.PROCESS.admit(channel);
-        if (isFull() && !makeRoom()) {
+        if (isFull() && !tryEvictWaitingConnection()) {
             channel.close();
             return;
         }
@@ -138,7 +138,7 @@ public final class HttpListener implements AutoCloseable {
             var limit = new HandshakeLimit(HANDSHAKE_BYTES_MAX, HttpListener::hasHeapForHandshake);
             channel.pipeline().addLast(new KeyUpdateLimit(), limit, new JdkSslHandler(tls.newEngine(channel.alloc())));
         }
-        var connection = new HttpConnection(channel, limits, handler, threads, connections::remove);
+        var connection = new HttpConnection(channel, limits, handler, handlerExecutor, connections::remove);
         connections.add(connection);
         connection.start();
     }
@@ -158,8 +158,9 @@ public final class HttpListener implements AutoCloseable {
     /// Closes the oldest waiting connection of the address that has the most of them.
     ///
     /// @return false if all connections are being answered
-    private boolean makeRoom() {
-        var waiting = connections.stream().filter(HttpConnection::isWaiting).toList();
+    private boolean tryEvictWaitingConnection() {
+        var waiting =
+                connections.stream().filter(HttpConnection::isWaitingForPeer).toList();
         var counts = new HashMap<InetAddress, Integer>();
         int most = 0;
         for (var connection : waiting) {
@@ -179,6 +180,6 @@ public final class HttpListener implements AutoCloseable {
     @Override
     public void close() {
         loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).awaitUninterruptibly();
-        threads.shutdownNow();
+        handlerExecutor.shutdownNow();
     }
 }

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /// An HTTP port with a few pages of text, and health checks that are answered however busy the pages are.
 public final class HttpPort implements AutoCloseable {
-    private static final String TEXT = "text/plain; charset=utf-8";
-    private static final String BASIC = "Basic ";
+    private static final String TEXT_PLAIN = "text/plain; charset=utf-8";
+    private static final String BASIC_AUTH_PREFIX = "Basic ";
     private static final HttpListener.Limits LIMITS = new HttpListener.Limits(128, 4 << 10, Duration.ofSeconds(10));
 
     /// How many requests may wait for a page. The other connections stay available for health checks.
@@ -30,12 +30,12 @@ public final class HttpPort implements AutoCloseable {
 
     private static final int UNREAD_BYTES_MAX = 4 << 20;
 
-    private final Map<String, Consumer<HttpExchange>> paths = new ConcurrentSkipListMap<>();
-    private final Semaphore pageRequests = new Semaphore(PAGE_REQUESTS_MAX);
-    private final Queue<HttpExchange> latestPages = new ArrayDeque<>();
+    private final Map<String, Consumer<HttpExchange>> handlersByPath = new ConcurrentSkipListMap<>();
+    private final Semaphore pageRequestPermits = new Semaphore(PAGE_REQUESTS_MAX);
+    private final Queue<HttpExchange> latestPageExchanges = new ArrayDeque<>();
     private final HttpListener listener;
 
-    /// Starts to listen. Until a path is [added][#add], it returns 404.
+    /// Starts to listen. Until a path is [added][#addPage], it returns 404.
     ///
     /// @param tls for HTTPS; null for HTTP
     /// @throws java.net.BindException if the port is taken, or the address belongs to another machine
@@ -45,9 +45,9 @@ public final class HttpPort implements AutoCloseable {
 
     /// A text in UTF-8 and its MIME type. Nobody may change the bytes.
     @SuppressWarnings("ArrayRecordComponent") // pages are never compared
-    public record Page(String type, byte[] body) {
-        public Page(String type, String text) {
-            this(type, text.getBytes(StandardCharsets.UTF_8));
+    public record Page(String contentType, byte[] body) {
+        public Page(String contentType, String text) {
+            this(contentType, text.getBytes(StandardCharsets.UTF_8));
         }
     }
 
@@ -75,22 +75,22 @@ public final class HttpPort implements AutoCloseable {
     }
 
     /// Adds a page. One page is created at a time.
-    public void add(String path, Login login, Pages pages) {
-        paths.put(path, exchange -> {
+    public void addPage(String path, Login login, Pages pages) {
+        handlersByPath.put(path, exchange -> {
             if (!isLoggedIn(exchange, login)) {
-                exchange.setHeader("WWW-Authenticate", BASIC + "realm=\"metrics\"");
-                answer(exchange, 401, new Page(TEXT, "a user and a password are needed\n"));
+                exchange.setHeader("WWW-Authenticate", BASIC_AUTH_PREFIX + "realm=\"metrics\"");
+                answer(exchange, 401, new Page(TEXT_PLAIN, "a user and a password are needed\n"));
             } else if (MemoryCeiling.isFilledBySockets()) {
                 // The kernel keeps an unread page for minutes, even after the connection is closed.
-                answer(exchange, 503, new Page(TEXT, "the buffers of sockets fill the memory\n"));
-            } else if (pageRequests.tryAcquire()) {
+                answer(exchange, 503, new Page(TEXT_PLAIN, "the buffers of sockets fill the memory\n"));
+            } else if (pageRequestPermits.tryAcquire()) {
                 try {
                     sendPage(exchange, pages);
                 } finally {
-                    pageRequests.release();
+                    pageRequestPermits.release();
                 }
             } else {
-                answer(exchange, 503, new Page(TEXT, "too many requests at the same time\n"));
+                answer(exchange, 503, new Page(TEXT_PLAIN, "too many requests at the same time\n"));
             }
         });
     }
@@ -101,14 +101,14 @@ public final class HttpPort implements AutoCloseable {
         try {
             page = pages.page(Objects.requireNonNullElse(exchange.header("Accept"), ""));
         } catch (IOException e) {
-            answer(exchange, 503, new Page(TEXT, e.getMessage() + "\n"));
+            answer(exchange, 503, new Page(TEXT_PLAIN, e.getMessage() + "\n"));
             return;
         }
         answer(exchange, 200, page);
-        latestPages.add(exchange);
+        latestPageExchanges.add(exchange);
         int countMax = Math.clamp(UNREAD_BYTES_MAX / (page.body().length + 1), 2, PAGE_REQUESTS_MAX);
-        while (latestPages.size() > countMax) {
-            latestPages.remove().abortIfUnsent();
+        while (latestPageExchanges.size() > countMax) {
+            latestPageExchanges.remove().abortIfUnsent();
         }
     }
 
@@ -117,12 +117,12 @@ public final class HttpPort implements AutoCloseable {
             return true;
         }
         var given = exchange.header("Authorization");
-        if (given == null || !given.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
+        if (given == null || !given.regionMatches(true, 0, BASIC_AUTH_PREFIX, 0, BASIC_AUTH_PREFIX.length())) {
             return false;
         }
         var expected = (login.user() + ":" + login.password()).getBytes(StandardCharsets.UTF_8);
         return MessageDigest.isEqual(
-                given.substring(BASIC.length()).getBytes(StandardCharsets.UTF_8),
+                given.substring(BASIC_AUTH_PREFIX.length()).getBytes(StandardCharsets.UTF_8),
                 Base64.getEncoder().encode(expected));
     }
 
@@ -130,28 +130,31 @@ public final class HttpPort implements AutoCloseable {
     ///
     /// @param successText the response text on success
     /// @param problems returns the reasons for a failure, as sentences; an empty list means success
-    public void addCheck(String path, String successText, Supplier<List<String>> problems) {
-        paths.put(path, exchange -> {
+    public void addHealthCheck(String path, String successText, Supplier<List<String>> problems) {
+        handlersByPath.put(path, exchange -> {
             var found = problems.get();
             var text = found.isEmpty() ? successText : String.join("\n", found);
-            answer(exchange, found.isEmpty() ? 200 : 503, new Page(TEXT, text + "\n"));
+            answer(exchange, found.isEmpty() ? 200 : 503, new Page(TEXT_PLAIN, text + "\n"));
         });
     }
 
     private void route(HttpExchange exchange) {
-        var handler = paths.get(exchange.path());
+        var handler = handlersByPath.get(exchange.path());
         if (handler == null) {
-            answer(exchange, 404, new Page(TEXT, "there are " + String.join(", ", paths.keySet()) + "\n"));
+            answer(
+                    exchange,
+                    404,
+                    new Page(TEXT_PLAIN, "there are " + String.join(", ", handlersByPath.keySet()) + "\n"));
         } else if (!exchange.method().equals("GET") && !exchange.method().equals("HEAD")) {
-            answer(exchange, 405, new Page(TEXT, "only GET and HEAD\n"));
+            answer(exchange, 405, new Page(TEXT_PLAIN, "only GET and HEAD\n"));
         } else {
             handler.accept(exchange);
         }
     }
 
-    private static void answer(HttpExchange exchange, int code, Page page) {
-        exchange.setHeader("Content-Type", page.type());
-        exchange.send(code, page.body());
+    private static void answer(HttpExchange exchange, int statusCode, Page page) {
+        exchange.setHeader("Content-Type", page.contentType());
+        exchange.send(statusCode, page.body());
     }
 
     @Override

@@ -10,8 +10,8 @@ import java.util.List;
 ///
 /// As in Redis, `*` means all addresses, and an address with a leading hyphen is optional: the machine may not have it.
 public final class BindAddresses {
-    private static final String OPTIONAL = "-";
-    private static final String ALL = "0.0.0.0";
+    private static final String OPTIONAL_PREFIX = "-";
+    private static final String WILDCARD_ADDRESS = "0.0.0.0";
 
     private BindAddresses() {}
 
@@ -20,34 +20,34 @@ public final class BindAddresses {
     ///
     /// @param bind the arguments of the directive; empty for all addresses
     /// @return at least one host
-    public static List<String> hosts(List<String> bind) {
+    public static List<String> reachableHosts(List<String> bind) {
         if (bind.isEmpty()) {
-            return List.of(ALL);
+            return List.of(WILDCARD_ADDRESS);
         }
         var required = bind.stream()
-                .filter(address -> !address.startsWith(OPTIONAL))
-                .map(BindAddresses::host)
+                .filter(address -> !address.startsWith(OPTIONAL_PREFIX))
+                .map(BindAddresses::normalizeWildcard)
                 .sorted(Comparator.comparing(BindAddresses::isLoopback))
                 .toList();
         if (!required.isEmpty()) {
             return required;
         }
         return List.of(bind.stream()
-                .map(address -> host(address.substring(OPTIONAL.length())))
-                .filter(BindAddresses::exists)
+                .map(address -> normalizeWildcard(address.substring(OPTIONAL_PREFIX.length())))
+                .filter(BindAddresses::isOnThisMachine)
                 .findFirst()
                 .orElse("127.0.0.1"));
     }
 
-    private static String host(String address) {
-        return address.equals("*") || address.equals("::*") ? ALL : address;
+    private static String normalizeWildcard(String address) {
+        return address.equals("*") || address.equals("::*") ? WILDCARD_ADDRESS : address;
     }
 
     private static boolean isLoopback(String host) {
         return host.equals("localhost") || host.startsWith("127.") || host.equals("::1");
     }
 
-    private static boolean exists(String host) {
+    private static boolean isOnThisMachine(String host) {
         try {
             var address = InetAddress.getByName(host);
             return address.isAnyLocalAddress()
@@ -60,7 +60,7 @@ public final class BindAddresses {
 
     /// Whether an error means that a port is in use. Java's sockets and Netty's native ones have the same message,
     /// but no common class.
-    public static boolean isInUse(Throwable error) {
+    public static boolean isPortInUseError(Throwable error) {
         for (var cause = error; cause != null; cause = cause.getCause()) {
             if (String.valueOf(cause.getMessage()).contains("already in use")) {
                 return true;

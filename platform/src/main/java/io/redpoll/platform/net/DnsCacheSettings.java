@@ -12,7 +12,7 @@ public final class DnsCacheSettings {
     /// command line.
     ///
     /// Has no effect after the first lookup.
-    public static void forgetUnknownNames() {
+    public static void disableNegativeCache() {
         Security.setProperty("networkaddress.cache.negative.ttl", "0");
     }
 }

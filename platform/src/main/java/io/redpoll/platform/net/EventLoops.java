@@ -17,12 +17,13 @@ public final class EventLoops {
     /// Creates a group of event loops. Their threads start only when there is work.
     ///
     /// @param count the number of event loops; 0 for two per processor
-    public static EventLoopGroup make(int count, ThreadFactory threads) {
-        return new MultiThreadIoEventLoopGroup(count, threads, transport(DefaultSelectStrategyFactory.INSTANCE));
+    public static EventLoopGroup createGroup(int count, ThreadFactory threadFactory) {
+        return new MultiThreadIoEventLoopGroup(
+                count, threadFactory, fastestTransport(DefaultSelectStrategyFactory.INSTANCE));
     }
 
     /// The fastest transport, with a strategy that decides when an epoll event loop sleeps.
-    public static IoHandlerFactory transport(SelectStrategyFactory strategies) {
+    public static IoHandlerFactory fastestTransport(SelectStrategyFactory strategies) {
         return Epoll.isAvailable()
                 ? new ResumableEpoll(EpollIoHandler.newFactory(0, strategies))
                 : NioIoHandler.newFactory();

@@ -13,7 +13,7 @@ import java.lang.management.ManagementFactory;
 /// The limit on the open files of this process.
 public final class FileDescriptors {
     /// `Long.MAX_VALUE` if the system does not tell.
-    public static final long MAX =
+    public static final long OPEN_FILES_MAX =
             ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
                     ? unix.getMaxFileDescriptorCount()
                     : Long.MAX_VALUE;
@@ -28,7 +28,8 @@ public final class FileDescriptors {
     ///     always assigns the lowest free one
     public static Channel newSocket() {
         Channel socket = Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
-        if (socket instanceof UnixChannel unix && unix.fd().intValue() >= MAX - Math.min(RESERVED_FOR_FILES, MAX / 8)) {
+        if (socket instanceof UnixChannel unix
+                && unix.fd().intValue() >= OPEN_FILES_MAX - Math.min(RESERVED_FOR_FILES, OPEN_FILES_MAX / 8)) {
             socket.unsafe().closeForcibly(); // it has no event loop yet
             throw new ChannelException("Too many open files");
         }

@@ -33,7 +33,7 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
 
     private final int bytesMax;
     private final Charge charge;
-    private final PlainHandshakeCheck content = new PlainHandshakeCheck();
+    private final PlainHandshakeCheck plainHandshakeCheck = new PlainHandshakeCheck();
     private int receivedBytes;
 
     public HandshakeLimit(int bytesMax, Charge charge) {
@@ -42,8 +42,8 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
     }
 
     /// The limit for a connection to another server.
-    public static HandshakeLimit outgoing() {
-        return new HandshakeLimit(OutgoingCharge.BYTES_MAX, new OutgoingCharge());
+    public static HandshakeLimit forOutgoingConnection() {
+        return new HandshakeLimit(OutgoingCharge.HANDSHAKE_BYTES_MAX, new OutgoingCharge());
     }
 
     @Override
@@ -52,7 +52,7 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
         int bytes = Math.min(bytesMax - receivedBytes, received.readableBytes());
         receivedBytes += bytes;
         try {
-            content.check(received.nioBuffer(received.readerIndex(), bytes));
+            plainHandshakeCheck.check(received.nioBuffer(received.readerIndex(), bytes));
         } catch (SSLHandshakeException refused) {
             received.release();
             refuse(context, refused);
@@ -75,7 +75,7 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
             dropEngine(context.channel());
         } else {
             try {
-                check(receivedBytes, bytesMax, charge);
+                checkLimitAndCharge(receivedBytes, bytesMax, charge);
             } catch (IOException refused) {
                 refuse(context, refused);
             }
@@ -89,7 +89,7 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
     }
 
     /// Throws if a handshake that needs more bytes must end.
-    static void check(int receivedBytes, int bytesMax, Charge charge) throws IOException {
+    static void checkLimitAndCharge(int receivedBytes, int bytesMax, Charge charge) throws IOException {
         if (receivedBytes >= bytesMax) {
             throw new SSLHandshakeException("the handshake exceeds " + bytesMax + " bytes");
         }
@@ -101,10 +101,10 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
     /// Frees the TLS engine of a connection that has just been closed. Call it on the connection's event loop.
     ///
     /// Netty does that only after the loop has read from all other connections, whose engines may grow, too.
-    public static void dropEngine(Channel closed) {
-        var encryption = closed.pipeline().get(SslHandler.class);
-        if (encryption != null && !closed.isOpen()) {
-            closed.pipeline().replace(encryption, null, new Discard());
+    public static void dropEngine(Channel closedChannel) {
+        var encryption = closedChannel.pipeline().get(SslHandler.class);
+        if (encryption != null && !closedChannel.isOpen()) {
+            closedChannel.pipeline().replace(encryption, null, new Discard());
         }
     }
 

@@ -25,23 +25,23 @@ final class HelloCheck {
     private int helloCount;
 
     // The current message.
-    private int offset;
+    private int offsetInMessage;
     private int type;
     private int bodyBytes;
     private int suitesOffset;
     private int suitesBytes;
 
     /// Checks the next byte of the handshake's records.
-    void check(byte next) throws SSLHandshakeException {
+    void checkNextByte(byte next) throws SSLHandshakeException {
         int value = Byte.toUnsignedInt(next);
-        if (offset == 0) {
+        if (offsetInMessage == 0) {
             begin(value);
-        } else if (offset < HEADER_BYTES) {
+        } else if (offsetInMessage < HEADER_BYTES) {
             bodyBytes = bodyBytes << 8 | value;
         } else if (type == CLIENT_HELLO) {
             checkClientHello(value);
         }
-        offset = offset + 1 == HEADER_BYTES + bodyBytes ? 0 : offset + 1;
+        offsetInMessage = offsetInMessage + 1 == HEADER_BYTES + bodyBytes ? 0 : offsetInMessage + 1;
     }
 
     private void begin(int messageType) throws SSLHandshakeException {
@@ -55,11 +55,11 @@ final class HelloCheck {
     }
 
     private void checkClientHello(int value) throws SSLHandshakeException {
-        if (offset == SESSION_ID_LENGTH_OFFSET) {
-            suitesOffset = offset + 1 + value + 2;
-        } else if (offset == suitesOffset - 2 || offset == suitesOffset - 1) {
+        if (offsetInMessage == SESSION_ID_LENGTH_OFFSET) {
+            suitesOffset = offsetInMessage + 1 + value + 2;
+        } else if (offsetInMessage == suitesOffset - 2 || offsetInMessage == suitesOffset - 1) {
             suitesBytes = suitesBytes << 8 | value;
-        } else if ((long) offset * Math.min(offset, suitesBytes) > CLIENT_HELLO_WORK_MAX) {
+        } else if ((long) offsetInMessage * Math.min(offsetInMessage, suitesBytes) > CLIENT_HELLO_WORK_MAX) {
             throw new SSLHandshakeException("the ClientHello has too many cipher suites for its size");
         }
     }

@@ -33,14 +33,14 @@ import org.jspecify.annotations.Nullable;
 /// While all threads are busy, a name that was found before keeps its last address, so that silent names do not make
 /// other hosts look down. IP addresses need no lookup.
 public final class HostLookups {
-    private static final Executor THREADS = Executors.newCachedThreadPool(
+    private static final Executor LOOKUP_EXECUTOR = Executors.newCachedThreadPool(
             Thread.ofPlatform().name("host lookup").daemon().factory());
 
     /// For the names of known nodes and sentinels, and for those in the configuration.
-    public static final HostLookups MEMBERS = new HostLookups(32, InetAddress::getAllByName, THREADS);
+    public static final HostLookups KNOWN_HOSTS = new HostLookups(32, InetAddress::getAllByName, LOOKUP_EXECUTOR);
 
-    /// For the names that a client can make up. They never delay those of [#MEMBERS].
-    public static final HostLookups STRANGERS = new HostLookups(8, InetAddress::getAllByName, THREADS);
+    /// For the names that a client can make up. They never delay those of [#KNOWN_HOSTS].
+    public static final HostLookups UNTRUSTED_HOSTS = new HostLookups(8, InetAddress::getAllByName, LOOKUP_EXECUTOR);
 
     /// How long a start may try one name after the other.
     public static final long SEARCH_NS_MAX = TimeUnit.SECONDS.toNanos(10);
@@ -65,47 +65,47 @@ public final class HostLookups {
         InetAddress[] addressesOf(String name) throws UnknownHostException;
     }
 
-    private final int runningMax;
+    private final int runningLookupsMax;
     private final Resolver resolver;
-    private final Executor threads;
+    private final Executor lookupExecutor;
 
     /// Replaces the cache of the JDK, which has no limit.
-    private final Cache<String, List<InetAddress>> recent = CacheBuilder.newBuilder()
+    private final Cache<String, List<InetAddress>> addressCache = CacheBuilder.newBuilder()
             .maximumSize(CACHED_NAMES_MAX)
             .expireAfterWrite(Duration.ofSeconds(CACHE_SECONDS))
             .build();
 
     /// The first address of each name whose last lookup has succeeded.
-    private final Cache<String, InetAddress> lastKnown =
+    private final Cache<String, InetAddress> lastKnownAddresses =
             CacheBuilder.newBuilder().maximumSize(KNOWN_NAMES_MAX).build();
 
     /// The callers that wait for each name that is queued or being looked up.
     @GuardedBy("this")
-    private final Map<String, List<CompletableFuture<List<InetAddress>>>> callers = new HashMap<>();
+    private final Map<String, List<CompletableFuture<List<InetAddress>>>> callersByName = new HashMap<>();
 
     @GuardedBy("this")
-    private final SequencedSet<String> queue = new LinkedHashSet<>();
+    private final SequencedSet<String> queuedNames = new LinkedHashSet<>();
 
     @GuardedBy("this")
     private int runningCount;
 
-    public HostLookups(int runningMax, Resolver resolver, Executor threads) {
-        this.runningMax = runningMax;
+    public HostLookups(int runningLookupsMax, Resolver resolver, Executor lookupExecutor) {
+        this.runningLookupsMax = runningLookupsMax;
         this.resolver = resolver;
-        this.threads = threads;
+        this.lookupExecutor = lookupExecutor;
     }
 
     /// Waits for the first address of a host.
     public InetSocketAddress resolve(String host, int port, int timeoutMs) throws IOException {
-        return new InetSocketAddress(await(host, timeoutMs).getFirst(), port);
+        return new InetSocketAddress(awaitAddresses(host, timeoutMs).getFirst(), port);
     }
 
     /// Waits for the addresses of a host; there is at least one.
     public List<InetAddress> resolve(String host) throws IOException {
-        return await(host, WAIT_MS_MAX);
+        return awaitAddresses(host, WAIT_MS_MAX);
     }
 
-    private List<InetAddress> await(String host, int timeoutMs) throws IOException {
+    private List<InetAddress> awaitAddresses(String host, int timeoutMs) throws IOException {
         var result = lookUp(host);
         try {
             return result.get(timeoutMs, TimeUnit.MILLISECONDS);
@@ -129,14 +129,14 @@ public final class HostLookups {
         try {
             return CompletableFuture.completedFuture(List.of(InetAddress.ofLiteral(host)));
         } catch (IllegalArgumentException isName) {
-            var known = lastKnown.getIfPresent(host);
+            var known = lastKnownAddresses.getIfPresent(host);
             if (known != null && refreshLaterIfBusy(host)) {
                 return CompletableFuture.completedFuture(List.of(known));
             }
             var result = new CompletableFuture<List<InetAddress>>();
             var _ = result.whenComplete((_, _) -> removeFinishedCallers(host));
             if (addCaller(host, result)) {
-                threads.execute(this::runQueued);
+                lookupExecutor.execute(this::lookUpQueuedNames);
             }
             return result;
         }
@@ -144,22 +144,22 @@ public final class HostLookups {
 
     /// Returns false if a thread is free.
     private synchronized boolean refreshLaterIfBusy(String name) {
-        boolean isBusy = runningCount == runningMax;
-        if (isBusy && !callers.containsKey(name)) {
-            callers.put(name, new ArrayList<>());
-            queue.add(name);
+        boolean isBusy = runningCount == runningLookupsMax;
+        if (isBusy && !callersByName.containsKey(name)) {
+            callersByName.put(name, new ArrayList<>());
+            queuedNames.add(name);
         }
         return isBusy;
     }
 
     /// Returns true if another thread must be started.
     private synchronized boolean addCaller(String name, CompletableFuture<List<InetAddress>> result) {
-        boolean isNew = !callers.containsKey(name);
-        callers.computeIfAbsent(name, _ -> new ArrayList<>()).add(result);
+        boolean isNew = !callersByName.containsKey(name);
+        callersByName.computeIfAbsent(name, _ -> new ArrayList<>()).add(result);
         if (isNew) {
-            queue.add(name);
+            queuedNames.add(name);
         }
-        if (!isNew || runningCount == runningMax) {
+        if (!isNew || runningCount == runningLookupsMax) {
             return false;
         }
         runningCount++;
@@ -167,27 +167,30 @@ public final class HostLookups {
     }
 
     private synchronized void removeFinishedCallers(String name) {
-        var waiting = callers.get(name);
-        if (waiting != null && waiting.removeIf(CompletableFuture::isDone) && waiting.isEmpty() && queue.remove(name)) {
-            callers.remove(name);
+        var waiting = callersByName.get(name);
+        if (waiting != null
+                && waiting.removeIf(CompletableFuture::isDone)
+                && waiting.isEmpty()
+                && queuedNames.remove(name)) {
+            callersByName.remove(name);
         }
     }
 
-    private void runQueued() {
+    private void lookUpQueuedNames() {
         for (var name = nextName(); name != null; name = nextName()) {
             try {
                 var addresses = addressesOf(name);
-                lastKnown.put(name, addresses.getFirst());
+                lastKnownAddresses.put(name, addresses.getFirst());
                 takeCallers(name).forEach(result -> result.complete(addresses));
             } catch (UnknownHostException | RuntimeException failed) {
-                lastKnown.invalidate(name);
+                lastKnownAddresses.invalidate(name);
                 takeCallers(name).forEach(result -> result.completeExceptionally(failed));
             }
         }
     }
 
     private List<InetAddress> addressesOf(String name) throws UnknownHostException {
-        var addresses = recent.getIfPresent(name);
+        var addresses = addressCache.getIfPresent(name);
         if (addresses == null) {
             addresses = Stream.of(resolver.addressesOf(name))
                     .collect(Collectors.groupingBy(InetAddress::getClass, LinkedHashMap::new, Collectors.toList()))
@@ -195,22 +198,22 @@ public final class HostLookups {
                     .stream()
                     .flatMap(family -> family.stream().limit(FAMILY_ADDRESSES_MAX))
                     .toList();
-            recent.put(name, addresses);
+            addressCache.put(name, addresses);
         }
         return addresses;
     }
 
     /// Returns null if the thread must end.
     private synchronized @Nullable String nextName() {
-        if (queue.isEmpty()) {
+        if (queuedNames.isEmpty()) {
             runningCount--;
             return null;
         }
-        return queue.removeFirst();
+        return queuedNames.removeFirst();
     }
 
     private synchronized List<CompletableFuture<List<InetAddress>>> takeCallers(String name) {
-        var waiting = callers.remove(name);
+        var waiting = callersByName.remove(name);
         return waiting == null ? List.of() : waiting;
     }
 }

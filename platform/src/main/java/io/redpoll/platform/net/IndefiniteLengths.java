@@ -9,22 +9,22 @@ package io.redpoll.platform.net;
 public final class IndefiniteLengths {
     public static final int COUNT_MAX = 32;
 
-    private static final int CONSTRUCTED = 0x20;
+    private static final int CONSTRUCTED_BIT = 0x20;
     private static final byte INDEFINITE_LENGTH = (byte) 0x80;
 
     /// Begins neither pair.
-    private static final byte NONE = 1;
+    private static final byte NEUTRAL_BYTE = 1;
 
-    private byte previous = NONE;
-    private int starts;
-    private int ends;
+    private byte previousByte = NEUTRAL_BYTE;
+    private int startMarkerCount;
+    private int endMarkerCount;
 
     /// Adds the next byte, and returns whether there may be too many such elements now.
     public boolean isExceededWith(byte next) {
-        boolean isEnd = previous == 0 && next == 0;
-        starts += (previous & CONSTRUCTED) != 0 && next == INDEFINITE_LENGTH ? 1 : 0;
-        ends += isEnd ? 1 : 0;
-        previous = isEnd ? NONE : next;
-        return Math.min(starts, ends) > COUNT_MAX;
+        boolean isEnd = previousByte == 0 && next == 0;
+        startMarkerCount += (previousByte & CONSTRUCTED_BIT) != 0 && next == INDEFINITE_LENGTH ? 1 : 0;
+        endMarkerCount += isEnd ? 1 : 0;
+        previousByte = isEnd ? NEUTRAL_BYTE : next;
+        return Math.min(startMarkerCount, endMarkerCount) > COUNT_MAX;
     }
 }

@@ -20,30 +20,30 @@ public final class JdkSslHandler extends SslHandler {
     /// The largest record that TLS allows (RFC 5246, section 6.2.3). Netty would wait for one of up to 64 KiB.
     static final int RECORD_BYTES_MAX = PlainHandshakeCheck.HEADER_BYTES + (16 << 10) + (2 << 10);
 
-    private final DataWatch watch = new DataWatch();
-    private final PostHandshakeLimit limit;
+    private final DataWatch dataWatch = new DataWatch();
+    private final PostHandshakeLimit postHandshakeLimit;
 
     public JdkSslHandler(SSLEngine engine) {
         super(engine);
         if (engine.getUseClientMode()) {
-            limit = new PostHandshakeLimit(PostHandshakeLimit.FROM_SERVER_BYTES_MAX);
+            postHandshakeLimit = new PostHandshakeLimit(PostHandshakeLimit.FROM_SERVER_BYTES_MAX);
             // Without a protocol, no further handshake can start. New keys and tickets of TLS 1.3 need none.
             handshakeFuture().addListener(_ -> engine.setEnabledProtocols(new String[0]));
         } else {
-            limit = new PostHandshakeLimit(PostHandshakeLimit.FROM_CLIENT_BYTES_MAX);
+            postHandshakeLimit = new PostHandshakeLimit(PostHandshakeLimit.FROM_CLIENT_BYTES_MAX);
         }
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) throws Exception {
         super.handlerAdded(context);
-        context.pipeline().addAfter(context.name(), null, watch);
+        context.pipeline().addAfter(context.name(), null, dataWatch);
     }
 
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) throws Exception {
         if (message instanceof ByteBuf data) {
-            limit.addTraffic(data.readableBytes());
+            postHandshakeLimit.addTraffic(data.readableBytes());
         }
         super.write(context, message, promise);
     }
@@ -77,13 +77,13 @@ public final class JdkSslHandler extends SslHandler {
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws SSLException {
         boolean isEstablished = handshakeFuture().isDone();
         int start = in.readerIndex();
-        watch.hasData = false;
+        dataWatch.hasData = false;
         super.decode(context, in, out);
         try {
             if (isEstablished) {
-                limit.addRecord(in.readerIndex() - start, watch.hasData);
+                postHandshakeLimit.addRecord(in.readerIndex() - start, dataWatch.hasData);
             } else if (handshakeFuture().isSuccess()) {
-                PostHandshakeLimit.checkLastOfHandshake(in.readerIndex() - start);
+                PostHandshakeLimit.checkLastHandshakeRecord(in.readerIndex() - start);
             }
         } catch (SSLException refused) {
             if (engine().getUseClientMode()) {

@@ -11,7 +11,7 @@ import io.netty.channel.ChannelPromise;
 /// Sits between the socket and the handler for TLS, so it knows the answers only by their size.
 public final class KeyUpdateLimit extends ChannelOutboundHandlerAdapter {
     private static final int RECORD_BYTES_MAX = 48;
-    private static final int UNSENT_MAX = 64;
+    private static final int UNSENT_RECORDS_MAX = 64;
 
     private int unsentCount;
 
@@ -30,7 +30,7 @@ public final class KeyUpdateLimit extends ChannelOutboundHandlerAdapter {
         record.release();
         unsentCount++;
         context.write(copy, promise.unvoid()).addListener(sent -> unsentCount--);
-        if (unsentCount > UNSENT_MAX) {
+        if (unsentCount > UNSENT_RECORDS_MAX) {
             context.close();
         }
     }

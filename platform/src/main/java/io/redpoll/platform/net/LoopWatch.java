@@ -25,10 +25,10 @@ public final class LoopWatch {
     private long windowStartNs;
 
     @GuardedBy("this")
-    private long longestNs;
+    private long currentWindowStallNs;
 
     @GuardedBy("this")
-    private long longestBeforeNs;
+    private long previousWindowStallNs;
 
     public LoopWatch(MonotonicClock clock) {
         this.clock = clock;
@@ -36,9 +36,9 @@ public final class LoopWatch {
     }
 
     /// Adds loops that are not checked yet, and forgets those that have ended.
-    public void add(Iterable<? extends Executor> more) {
+    public void add(Iterable<? extends Executor> executors) {
         loops.removeIf(loop -> loop.executor instanceof ExecutorService service && service.isShutdown());
-        for (Executor added : more) {
+        for (Executor added : executors) {
             if (loops.stream().noneMatch(loop -> loop.executor.equals(added))) {
                 loops.add(new Loop(added));
             }
@@ -46,79 +46,79 @@ public final class LoopWatch {
     }
 
     /// Submits an empty task to each loop, unless its previous task is still waiting.
-    public void ask() {
-        loops.forEach(Loop::ask);
+    public void submitProbes() {
+        loops.forEach(Loop::submitProbe);
     }
 
     /// Whether all loops are responsive: no task has been waiting for more than 30 s. Also submits new tasks.
     public boolean isResponsive() {
-        boolean isResponsive = loops.stream().allMatch(loop -> loop.waitingNs() <= STALL_NS_MAX);
-        ask();
+        boolean isResponsive = loops.stream().allMatch(loop -> loop.probeWaitNs() <= STALL_NS_MAX);
+        submitProbes();
         return isResponsive;
     }
 
     /// The longest delay of a task in the last 30 to 60 seconds.
     public synchronized long longestStallNs() {
-        loops.forEach(loop -> recordStall(loop.waitingNs()));
-        return Math.max(longestNs, longestBeforeNs);
+        loops.forEach(loop -> recordStall(loop.probeWaitNs()));
+        return Math.max(currentWindowStallNs, previousWindowStallNs);
     }
 
     private synchronized void recordStall(long stallNs) {
-        long halves = (clock.nowNs() - windowStartNs) / WINDOW_NS;
-        if (halves > 0) {
-            longestBeforeNs = halves == 1 ? longestNs : 0;
-            longestNs = 0;
-            windowStartNs += halves * WINDOW_NS;
+        long elapsedWindows = (clock.nowNs() - windowStartNs) / WINDOW_NS;
+        if (elapsedWindows > 0) {
+            previousWindowStallNs = elapsedWindows == 1 ? currentWindowStallNs : 0;
+            currentWindowStallNs = 0;
+            windowStartNs += elapsedWindows * WINDOW_NS;
         }
-        longestNs = Math.max(longestNs, stallNs);
+        currentWindowStallNs = Math.max(currentWindowStallNs, stallNs);
     }
 
     private final class Loop implements Runnable {
         private final Executor executor;
 
         @GuardedBy("this")
-        private boolean isAsked;
+        private boolean isProbePending;
 
         @GuardedBy("this")
-        private long askedAtNs;
+        private long probeSubmittedAtNs;
 
         Loop(Executor executor) {
             this.executor = executor;
         }
 
-        void ask() {
+        void submitProbe() {
             if (!begin()) {
                 return;
             }
             try {
                 executor.execute(this);
             } catch (RejectedExecutionException ending) {
-                answer();
+                finishProbe();
             }
         }
 
         /// Whether the last task has run, so that another one can be submitted.
         private synchronized boolean begin() {
-            if (isAsked) {
+            if (isProbePending) {
                 return false;
             }
-            isAsked = true;
-            askedAtNs = clock.nowNs();
+            isProbePending = true;
+            probeSubmittedAtNs = clock.nowNs();
             return true;
         }
 
         @Override
         public void run() {
-            recordStall(answer());
+            recordStall(finishProbe());
         }
 
-        private synchronized long answer() {
-            isAsked = false;
-            return clock.nowNs() - askedAtNs;
+        private synchronized long finishProbe() {
+            isProbePending = false;
+            return clock.nowNs() - probeSubmittedAtNs;
         }
 
-        synchronized long waitingNs() {
-            return isAsked ? clock.nowNs() - askedAtNs : 0;
+        synchronized long probeWaitNs() {
+            return isProbePending ? clock.nowNs() - probeSubmittedAtNs : 0;
         }
     }
 }

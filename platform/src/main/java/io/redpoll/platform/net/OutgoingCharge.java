@@ -11,20 +11,20 @@ import java.util.function.BooleanSupplier;
 /// If there are many, they need room in the measured heap, because a crafted list of authorities takes much of it.
 final class OutgoingCharge implements HandshakeLimit.Charge {
     /// Enough for a long chain, hundreds of host names, and the names of about 200 authorities.
-    static final int BYTES_MAX = 40 << 10;
+    static final int HANDSHAKE_BYTES_MAX = 40 << 10;
 
     /// Enough for four certificates with RSA keys of 4096 bits.
     static final int UNCHARGED_BYTES_MAX = 8 << 10;
 
     /// So many incomplete handshakes need no room in the heap. More than a sentinel has with strangers.
-    static final int COUNT_MIN = 8;
+    static final int UNCHECKED_HANDSHAKES_MAX = 8;
 
     private static final long USUAL_HEAP_BYTES_MAX = (long) HandshakeLimit.JDK_HEAP_PER_BYTE * UNCHARGED_BYTES_MAX;
 
     /// For all handshakes together. Even the smallest heap has room for more than a sentinel has with strangers.
     static final long HEAP_BYTES_MAX = Math.max(12 << 20, Runtime.getRuntime().maxMemory() / 16);
 
-    private static final AtomicInteger COUNT = new AtomicInteger();
+    private static final AtomicInteger HANDSHAKE_COUNT = new AtomicInteger();
     private static final AtomicLong USED_BYTES = new AtomicLong();
 
     private final BooleanSupplier hasHeap;
@@ -47,9 +47,9 @@ final class OutgoingCharge implements HandshakeLimit.Charge {
 
     @Override
     public boolean tryGrowTo(int receivedBytes) {
-        int count = isCounted ? COUNT.get() : COUNT.incrementAndGet();
+        int count = isCounted ? HANDSHAKE_COUNT.get() : HANDSHAKE_COUNT.incrementAndGet();
         isCounted = true;
-        if ((count <= COUNT_MIN || hasHeap.getAsBoolean()) && tryCharge(receivedBytes)) {
+        if ((count <= UNCHECKED_HANDSHAKES_MAX || hasHeap.getAsBoolean()) && tryCharge(receivedBytes)) {
             return true;
         }
         release();
@@ -72,7 +72,7 @@ final class OutgoingCharge implements HandshakeLimit.Charge {
         USED_BYTES.addAndGet(-chargedBytes);
         chargedBytes = 0;
         if (isCounted) {
-            COUNT.decrementAndGet();
+            HANDSHAKE_COUNT.decrementAndGet();
             isCounted = false;
         }
     }

@@ -15,7 +15,8 @@ import java.nio.ByteBuffer;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
-/// A blocking connection to a server, with the TLS limits of [HandshakeLimit#outgoing()] and [JdkSslHandler].
+/// A blocking connection to a server, with the TLS limits of [HandshakeLimit#forOutgoingConnection()] and
+/// [JdkSslHandler].
 ///
 /// It closes with a reset. Otherwise the kernel would keep a socket with unsent bytes for minutes, and count it
 /// towards the memory limit.
@@ -61,12 +62,12 @@ public final class OutgoingSocket extends Socket {
     }
 
     /// The streams of the connected socket, without TLS.
-    public Streams plain() throws IOException {
+    public Streams plainStreams() throws IOException {
         return new Streams(getInputStream(), getOutputStream(), this);
     }
 
     /// Runs the handshake on the connected socket.
-    public Streams encrypt(JdkSslContext context, String host, int port) throws IOException {
+    public Streams startTls(JdkSslContext context, String host, int port) throws IOException {
         isInHandshake = true;
         isEncrypted = true;
         try {
@@ -110,16 +111,17 @@ public final class OutgoingSocket extends Socket {
     ///
     /// Reports no available bytes, because the JDK would skip them when it closes, as long as the server sends.
     private final class Records extends InputStream {
-        private final InputStream plain;
-        private final PostHandshakeLimit limit = new PostHandshakeLimit(PostHandshakeLimit.FROM_SERVER_BYTES_MAX);
+        private final InputStream socketInput;
+        private final PostHandshakeLimit postHandshakeLimit =
+                new PostHandshakeLimit(PostHandshakeLimit.FROM_SERVER_BYTES_MAX);
         private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-        private final PlainHandshakeCheck content = new PlainHandshakeCheck();
+        private final PlainHandshakeCheck plainHandshakeCheck = new PlainHandshakeCheck();
         private int handshakeBytes;
         private int recordBytes;
         private int admittedRecordBytes = RECORD_STEP_BYTES;
 
-        Records(InputStream plain) {
-            this.plain = plain;
+        Records(InputStream socketInput) {
+            this.socketInput = socketInput;
         }
 
         @Override
@@ -134,21 +136,21 @@ public final class OutgoingSocket extends Socket {
 
         /// Charges bytes before the JDK parses them, because many threads may do that at once.
         private int readHandshake(byte[] bytes, int offset, int length) throws IOException {
-            int count = plain.read(bytes, offset, length);
+            int count = socketInput.read(bytes, offset, length);
             handshakeBytes += Math.max(count, 0);
-            HandshakeLimit.check(handshakeBytes, OutgoingCharge.BYTES_MAX, charge);
-            content.check(ByteBuffer.wrap(bytes, offset, Math.max(count, 0)));
+            HandshakeLimit.checkLimitAndCharge(handshakeBytes, OutgoingCharge.HANDSHAKE_BYTES_MAX, charge);
+            plainHandshakeCheck.check(ByteBuffer.wrap(bytes, offset, Math.max(count, 0)));
             return count;
         }
 
         /// Counts a record when the JDK asks for the next one. By then it has returned all data of the record.
         private int readRecord(byte[] bytes, int offset, int length) throws IOException {
             if (missingBytes() == 0) {
-                limit.addRecord(recordBytes, recordHasData);
+                postHandshakeLimit.addRecord(recordBytes, recordHasData);
                 recordBytes = 0;
                 recordHasData = false;
             }
-            int count = plain.read(bytes, offset, Math.min(length, missingBytes()));
+            int count = socketInput.read(bytes, offset, Math.min(length, missingBytes()));
             if (count > 0) {
                 if (recordBytes < HEADER_BYTES) {
                     header.put(recordBytes, bytes, offset, count);
@@ -182,10 +184,10 @@ public final class OutgoingSocket extends Socket {
 
     /// The data that the JDK returns.
     private final class Decrypted extends InputStream {
-        private final InputStream data;
+        private final InputStream decryptedInput;
 
-        Decrypted(InputStream data) {
-            this.data = data;
+        Decrypted(InputStream decryptedInput) {
+            this.decryptedInput = decryptedInput;
         }
 
         @Override
@@ -195,19 +197,19 @@ public final class OutgoingSocket extends Socket {
 
         @Override
         public int read(byte[] bytes, int offset, int length) throws IOException {
-            int count = data.read(bytes, offset, length);
+            int count = decryptedInput.read(bytes, offset, length);
             recordHasData |= count > 0;
             return count;
         }
 
         @Override
         public int available() throws IOException {
-            return data.available();
+            return decryptedInput.available();
         }
 
         @Override
         public void close() throws IOException {
-            data.close();
+            decryptedInput.close();
         }
     }
 }

@@ -11,33 +11,33 @@ final class PlainHandshakeCheck {
 
     static final int LENGTH_OFFSET = 3;
 
-    private static final byte HANDSHAKE = 22;
+    private static final byte HANDSHAKE_RECORD_TYPE = 22;
 
-    private final IndefiniteLengths lengths = new IndefiniteLengths();
-    private final HelloCheck hellos = new HelloCheck();
+    private final IndefiniteLengths indefiniteLengths = new IndefiniteLengths();
+    private final HelloCheck helloCheck = new HelloCheck();
     private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-    private int missingBytes;
+    private int recordBytesLeft;
 
     /// Checks the next bytes of the connection, and consumes them.
     void check(ByteBuffer received) throws SSLHandshakeException {
         while (received.hasRemaining()) {
             byte next = received.get();
-            if (missingBytes == 0) {
+            if (recordBytesLeft == 0) {
                 addToHeader(next);
                 continue;
             }
-            missingBytes--;
-            if (header.get(0) == HANDSHAKE) {
-                checkMessage(next);
+            recordBytesLeft--;
+            if (header.get(0) == HANDSHAKE_RECORD_TYPE) {
+                checkMessageByte(next);
             }
         }
     }
 
-    private void checkMessage(byte next) throws SSLHandshakeException {
-        if (lengths.isExceededWith(next)) {
+    private void checkMessageByte(byte next) throws SSLHandshakeException {
+        if (indefiniteLengths.isExceededWith(next)) {
             throw new SSLHandshakeException("the handshake has names that are not DER");
         }
-        hellos.check(next);
+        helloCheck.checkNextByte(next);
     }
 
     private void addToHeader(byte next) throws SSLHandshakeException {
@@ -46,7 +46,7 @@ final class PlainHandshakeCheck {
             throw new SSLHandshakeException("the handshake has a record of SSL 2");
         }
         if (!header.put(next).hasRemaining()) {
-            missingBytes = header.clear().getChar(LENGTH_OFFSET);
+            recordBytesLeft = header.clear().getChar(LENGTH_OFFSET);
         }
     }
 }

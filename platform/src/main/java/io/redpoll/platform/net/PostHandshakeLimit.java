@@ -16,7 +16,7 @@ final class PostHandshakeLimit {
 
     /// The limit grows by one byte for this much traffic. A real peer changes its keys after 2^24 records at the
     /// earliest (RFC 8446, section 5.5). These have at least 368 MiB, and the request has 27 to 43 bytes.
-    static final int TRAFFIC_PER_BYTE = 8 << 20;
+    static final int TRAFFIC_PER_EXTRA_BYTE = 8 << 20;
 
     /// More than a record with nothing but a Finished.
     private static final int FINISHED_BYTES_MAX = 256;
@@ -43,7 +43,7 @@ final class PostHandshakeLimit {
             return;
         }
         bytesWithoutData += bytes;
-        long excessBytes = bytesWithoutData - trafficBytes / TRAFFIC_PER_BYTE;
+        long excessBytes = bytesWithoutData - trafficBytes / TRAFFIC_PER_EXTRA_BYTE;
         if (excessBytes > bytesMax) {
             throw new SSLException("the TLS messages after the handshake exceed " + bytesMax + " bytes");
         }
@@ -53,7 +53,7 @@ final class PostHandshakeLimit {
     /// Checks the last record of the handshake, because the JDK accepts further messages behind its Finished.
     ///
     /// @throws SSLException if the connection must be closed
-    static void checkLastOfHandshake(int bytes) throws SSLException {
+    static void checkLastHandshakeRecord(int bytes) throws SSLException {
         if (bytes > FINISHED_BYTES_MAX) {
             requireHeap();
         }

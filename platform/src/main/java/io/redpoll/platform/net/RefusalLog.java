@@ -17,9 +17,9 @@ public final class RefusalLog {
     /// The most addresses that are counted separately; further ones are counted together.
     private static final int ADDRESSES_MAX = 1_000;
 
-    private static final String OTHERS = "other addresses";
+    private static final String OTHER_ADDRESSES = "other addresses";
 
-    private final Executor oneMinuteDelay;
+    private final Executor oneMinuteDelayExecutor;
 
     /// Number of refusals for each address since its last line in the log.
     @GuardedBy("unreported")
@@ -29,26 +29,27 @@ public final class RefusalLog {
         this(CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES));
     }
 
-    /// @param oneMinuteDelay runs a task after a minute
-    RefusalLog(Executor oneMinuteDelay) {
-        this.oneMinuteDelay = oneMinuteDelay;
+    /// @param oneMinuteDelayExecutor runs a task after a minute
+    RefusalLog(Executor oneMinuteDelayExecutor) {
+        this.oneMinuteDelayExecutor = oneMinuteDelayExecutor;
     }
 
     /// Counts a refused connection from an address.
-    public void refused(String address, String reason) {
-        String counted;
+    public void recordRefusal(String address, String reason) {
+        String countedAddress;
         synchronized (unreported) {
-            counted = unreported.size() < ADDRESSES_MAX || unreported.containsKey(address) ? address : OTHERS;
-            if (unreported.computeIfPresent(counted, (known, count) -> count + 1) != null) {
+            countedAddress =
+                    unreported.size() < ADDRESSES_MAX || unreported.containsKey(address) ? address : OTHER_ADDRESSES;
+            if (unreported.computeIfPresent(countedAddress, (known, count) -> count + 1) != null) {
                 return;
             }
-            unreported.put(counted, 0L);
+            unreported.put(countedAddress, 0L);
         }
         LOG.log(Level.WARNING, "Refused a connection from {0}: {1}", new Object[] {address, reason});
-        oneMinuteDelay.execute(() -> report(counted));
+        oneMinuteDelayExecutor.execute(() -> logRefusalCount(countedAddress));
     }
 
-    private void report(String address) {
+    private void logRefusalCount(String address) {
         long count;
         synchronized (unreported) {
             count = unreported.getOrDefault(address, 0L);
@@ -61,6 +62,6 @@ public final class RefusalLog {
         LOG.log(Level.WARNING, "Refused {0} more connections from {1} within a minute", new Object[] {
             Long.toString(count), address
         });
-        oneMinuteDelay.execute(() -> report(address));
+        oneMinuteDelayExecutor.execute(() -> logRefusalCount(address));
     }
 }

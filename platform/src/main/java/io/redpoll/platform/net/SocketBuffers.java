@@ -15,7 +15,8 @@ public final class SocketBuffers {
     public static final int SMALL_BYTES = 16 << 10;
 
     /// The numbers are Linux's SOL_SOCKET and SO_MEMINFO. The value is an array of 32-bit counters: see sock_diag(7).
-    private static final RawUnixChannelOption MEMORY = new RawUnixChannelOption("SO_MEMINFO", 1, 55, 6 * Integer.BYTES);
+    private static final RawUnixChannelOption SO_MEMINFO =
+            new RawUnixChannelOption("SO_MEMINFO", 1, 55, 6 * Integer.BYTES);
 
     private static final int RECEIVED_OFFSET = 0;
     private static final int IN_TRANSIT_OFFSET = 2 * Integer.BYTES;
@@ -24,9 +25,9 @@ public final class SocketBuffers {
     private SocketBuffers() {}
 
     /// Their size; 0 if it is not known. Needs a system call.
-    static long bytes(Channel channel) {
+    static long usedBytes(Channel channel) {
         try {
-            var counters = channel.isOpen() ? channel.config().getOption(MEMORY) : null;
+            var counters = channel.isOpen() ? channel.config().getOption(SO_MEMINFO) : null;
             if (counters == null) {
                 return 0;
             }
@@ -38,10 +39,10 @@ public final class SocketBuffers {
     }
 
     /// The size of the buffers with bytes that the peer of a Unix socket has not read; 0 if it is not known.
-    public static int unreadByPeer(Socket unix) {
-        var counters = ByteBuffer.allocate(MEMORY.length()).order(ByteOrder.nativeOrder());
+    public static int bytesUnreadByPeer(Socket unix) {
+        var counters = ByteBuffer.allocate(SO_MEMINFO.length()).order(ByteOrder.nativeOrder());
         try {
-            unix.getRawOpt(MEMORY.level(), MEMORY.optname(), counters);
+            unix.getRawOpt(SO_MEMINFO.level(), SO_MEMINFO.optname(), counters);
             return counters.getInt(IN_TRANSIT_OFFSET);
         } catch (IOException unsupported) {
             return 0;

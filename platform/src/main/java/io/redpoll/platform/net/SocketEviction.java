@@ -25,10 +25,10 @@ public final class SocketEviction {
     private static final AttributeKey<Boolean> EVICTED = AttributeKey.valueOf(SocketEviction.class, "evicted");
 
     /// The buffers that all clients keep.
-    private static final long CLIENT_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 40;
+    private static final long ALL_CLIENTS_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 40;
 
     /// The buffers that all trusted peers keep. A full resynchronization fills those of its socket all the time.
-    private static final long PEER_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 12;
+    private static final long ALL_PEERS_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 12;
 
     /// Limits the replies that the kernel keeps for a peer that is not trusted.
     private static final int UNTRUSTED_SEND_BUFFER_BYTES = 16 << 10;
@@ -75,7 +75,7 @@ public final class SocketEviction {
                 boolean canFill = SOCKETS.size() * SOCKET_BYTES_MAX >= roomBytes;
                 long fillMs = canFill ? roomBytes / FILLED_BYTES_PER_MS : PERIOD_MS_MAX;
                 Thread.sleep(Math.clamp(fillMs, PERIOD_MS_MIN, PERIOD_MS_MAX));
-                check();
+                evictIfNeeded();
             }
         } catch (InterruptedException ending) {
             Thread.currentThread().interrupt();
@@ -99,22 +99,22 @@ public final class SocketEviction {
     }
 
     /// Resets sockets if necessary, also the caller's own. Cheap otherwise.
-    public static void check() {
+    public static void evictIfNeeded() {
         if (MemoryCeiling.isFilledBySockets()) {
-            evict();
+            evictClientsAndPeers();
         }
     }
 
-    private static synchronized void evict() {
+    private static synchronized void evictClientsAndPeers() {
         var clients = new ArrayList<Holder>();
         var peers = new ArrayList<Holder>();
         for (var socket : SOCKETS) {
-            long bytes = isEvicted(socket) ? 0 : SocketBuffers.bytes(socket);
+            long bytes = isEvicted(socket) ? 0 : SocketBuffers.usedBytes(socket);
             if (bytes > 0) {
                 (socket.hasAttr(TRUSTED) ? peers : clients).add(new Holder(socket, bytes));
             }
         }
-        int count = evictFullest(clients, CLIENT_BYTES_MAX) + evictFullest(peers, PEER_BYTES_MAX);
+        int count = evictFullest(clients, ALL_CLIENTS_BYTES_MAX) + evictFullest(peers, ALL_PEERS_BYTES_MAX);
         if (count > 0) {
             LOG.log(Level.WARNING, "Reset {0} connections: their socket buffers fill the container", "" + count);
         }

@@ -30,7 +30,7 @@ public final class TcpSocketBudget {
     private static final long BUFFER_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 8;
 
     /// The orphans are counted once for this many sockets that are accepted or closed.
-    private static final int COUNT_INTERVAL = 32;
+    private static final int SOCKETS_PER_ORPHAN_COUNT = 32;
 
     /// Each change takes a system call for every open socket.
     private static final long RESETTING_NS_MIN = TimeUnit.SECONDS.toNanos(1);
@@ -38,19 +38,19 @@ public final class TcpSocketBudget {
     private static final int NO_LINGER = -1;
 
     @GuardedBy("this")
-    private final TcpSocketCounts counts = new TcpSocketCounts();
+    private final TcpSocketCounts socketCounts = new TcpSocketCounts();
 
     @GuardedBy("this")
-    private final Set<Channel> open = new HashSet<>();
+    private final Set<Channel> openSockets = new HashSet<>();
 
     @GuardedBy("this")
-    private int callsUntilCount;
+    private int callsUntilOrphanCount;
 
     @GuardedBy("this")
-    private boolean isResetting;
+    private boolean isResetOnClose;
 
     @GuardedBy("this")
-    private long resettingUntilNs;
+    private long resetOnCloseUntilNs;
 
     private TcpSocketBudget() {}
 
@@ -64,7 +64,7 @@ public final class TcpSocketBudget {
 
     /// Closes a new socket that has no event loop yet.
     public void refuse(Channel socket) {
-        if (MemoryCeiling.LIMIT_BYTES > 0 && check()) {
+        if (MemoryCeiling.LIMIT_BYTES > 0 && updateResetOnClose()) {
             resetOnClose(socket);
         }
         socket.unsafe().closeForcibly();
@@ -76,31 +76,32 @@ public final class TcpSocketBudget {
     }
 
     private synchronized void add(Channel socket) {
-        open.add(socket);
+        openSockets.add(socket);
         MemoryCeiling.addKernelBytes(SOCKET_BYTES);
-        if (check()) {
+        if (updateResetOnClose()) {
             resetOnClose(socket);
         }
     }
 
     private synchronized void remove(Channel socket) {
-        open.remove(socket);
+        openSockets.remove(socket);
         MemoryCeiling.addKernelBytes(-SOCKET_BYTES);
-        check();
+        updateResetOnClose();
     }
 
     /// Marks or unmarks the open sockets if necessary, and returns whether they close with a reset.
-    private synchronized boolean check() {
+    private synchronized boolean updateResetOnClose() {
         long nowNs = MonotonicClock.SYSTEM.nowNs();
-        if (isResetting && nowNs - resettingUntilNs < 0) {
+        if (isResetOnClose && nowNs - resetOnCloseUntilNs < 0) {
             return true;
         }
         boolean mustReset =
                 MemoryCeiling.isFilledBySockets() || MemoryCeiling.socketBytes() > BUFFER_BYTES_MAX || hasManyOrphans();
-        resettingUntilNs = nowNs + RESETTING_NS_MIN;
-        if (mustReset != isResetting) {
-            isResetting = mustReset;
-            open.forEach(socket -> setLinger(socket, mustReset || SocketEviction.isEvicted(socket) ? 0 : NO_LINGER));
+        resetOnCloseUntilNs = nowNs + RESETTING_NS_MIN;
+        if (mustReset != isResetOnClose) {
+            isResetOnClose = mustReset;
+            openSockets.forEach(
+                    socket -> setLinger(socket, mustReset || SocketEviction.isEvicted(socket) ? 0 : NO_LINGER));
         }
         return mustReset;
     }
@@ -108,11 +109,11 @@ public final class TcpSocketBudget {
     /// Linux does not count orphans by process. Both counters are upper bounds for ours.
     @GuardedBy("this")
     private boolean hasManyOrphans() {
-        if (!isResetting && --callsUntilCount >= 0) {
+        if (!isResetOnClose && --callsUntilOrphanCount >= 0) {
             return false;
         }
-        callsUntilCount = COUNT_INTERVAL;
-        return Math.min(counts.orphans(), counts.inUse() - open.size()) > ORPHANS_MAX;
+        callsUntilOrphanCount = SOCKETS_PER_ORPHAN_COUNT;
+        return Math.min(socketCounts.orphans(), socketCounts.inUse() - openSockets.size()) > ORPHANS_MAX;
     }
 
     private static void setLinger(Channel socket, int seconds) {

@@ -7,30 +7,31 @@ import org.jspecify.annotations.Nullable;
 /// Measures the bytes that the kernel cannot take from this process, plus those by which the heap may soon grow. Only
 /// for Linux. Used by one thread at a time.
 final class CommittedMemory implements LongSupplier {
-    private static final long GROWTH_BYTES_MIN = 40L << 20;
+    private static final long HEAP_GROWTH_BYTES_MIN = 40L << 20;
 
     /// Up to this size of the heap, the margin of the ceiling has room for the collector.
     private static final long SMALL_HEAP_BYTES_MAX = 128L << 20;
 
-    private final KernelCounters status = new KernelCounters("/proc/self/status");
-    private final @Nullable KernelCounters cgroup;
+    private final KernelCounters processStatus = new KernelCounters("/proc/self/status");
+    private final @Nullable KernelCounters cgroupCounters;
     private final long heapBytesMax;
 
     /// How much running scripts can add to the heap at once. The rest of an unused heap is lent to buffers and to free
     /// space between the data, as long as [MeasuredHeap] keeps the heap from needing it.
-    private final long growthBytesMax;
+    private final long heapGrowthBytesMax;
     private final AtomicLong kernelBytes = new AtomicLong();
     private long residentHeapBytes;
     private volatile long socketBytes;
-    private volatile long lentHeapBytes;
+    private volatile long uncountedHeapBytes;
 
     /// @param limitBytes the limit of the process. At most a quarter is set aside for the heap, as in bin/launch, so
     ///     that a larger `-Xmx` does not leave an empty node without room
-    /// @param cgroupStat the path of `memory.stat` with cgroup v2, which counts socket buffers towards the limit
-    CommittedMemory(long limitBytes, @Nullable String cgroupStat) {
+    /// @param cgroupStatPath the path of `memory.stat` with cgroup v2, which counts socket buffers towards the
+    ///     limit
+    CommittedMemory(long limitBytes, @Nullable String cgroupStatPath) {
         heapBytesMax = Math.min(Runtime.getRuntime().maxMemory(), limitBytes / 4);
-        growthBytesMax = Math.max(GROWTH_BYTES_MIN, heapBytesMax / 8 * 3);
-        cgroup = cgroupStat == null ? null : new KernelCounters(cgroupStat);
+        heapGrowthBytesMax = Math.max(HEAP_GROWTH_BYTES_MIN, heapBytesMax / 8 * 3);
+        cgroupCounters = cgroupStatPath == null ? null : new KernelCounters(cgroupStatPath);
     }
 
     @Override
@@ -38,13 +39,13 @@ final class CommittedMemory implements LongSupplier {
         var heap = Runtime.getRuntime();
         long total = heap.totalMemory();
         residentHeapBytes = Math.min(total, Math.max(residentHeapBytes, total - heap.freeMemory()));
-        socketBytes = cgroup == null ? 0 : cgroup.read("sock ");
-        lentHeapBytes = Math.max(0, heapBytesMax - residentHeapBytes - growthBytesMax);
+        socketBytes = cgroupCounters == null ? 0 : cgroupCounters.read("sock ");
+        uncountedHeapBytes = Math.max(0, heapBytesMax - residentHeapBytes - heapGrowthBytesMax);
         return anonymousBytes()
                 + kernelBytes.get()
-                + collectorBytes()
+                + fullGcReserveBytes()
                 + socketBytes
-                + Math.clamp(heapBytesMax - residentHeapBytes, 0, growthBytesMax);
+                + Math.clamp(heapBytesMax - residentHeapBytes, 0, heapGrowthBytesMax);
     }
 
     /// See [MemoryCeiling#addKernelBytes(long)]. Safe for any thread.
@@ -58,19 +59,19 @@ final class CommittedMemory implements LongSupplier {
     }
 
     /// The part of the heap that the last measurement does not include. Safe for any thread.
-    long lentHeapBytes() {
-        return lentHeapBytes;
+    long uncountedHeapBytes() {
+        return uncountedHeapBytes;
     }
 
     /// A full collection needs memory outside the heap, and no thread can measure the process meanwhile. It took
     /// 35 MiB for a heap of 448 MB in which scripts kept many small objects with hash codes.
-    private long collectorBytes() {
+    private long fullGcReserveBytes() {
         return Math.max(0, heapBytesMax - SMALL_HEAP_BYTES_MAX) / 8;
     }
 
     private long anonymousBytes() {
-        long kilobytes = status.read("RssAnon:");
+        long kilobytes = processStatus.read("RssAnon:");
         // Some sandboxes, such as gVisor, report only the sum with mapped files.
-        return (kilobytes > 0 ? kilobytes : status.read("VmRSS:")) << 10;
+        return (kilobytes > 0 ? kilobytes : processStatus.read("VmRSS:")) << 10;
     }
 }

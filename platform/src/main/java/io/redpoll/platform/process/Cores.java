@@ -10,7 +10,8 @@ public final class Cores {
             Math.clamp(Runtime.getRuntime().maxMemory() / (8 << 20), 1, Integer.MAX_VALUE);
 
     /// The cores that the process may use, but at most one for each 128 MiB of its memory limit and 8 MB of its heap.
-    public static final int USABLE = usable(Math.min(Runtime.getRuntime().availableProcessors(), THREADS_MAX_FOR_HEAP));
+    public static final int USABLE =
+            limitByMemory(Math.min(Runtime.getRuntime().availableProcessors(), THREADS_MAX_FOR_HEAP));
 
     /// The most event loops that the memory limit and the heap can hold.
     public static final int EVENT_LOOPS_MAX = MemoryCeiling.LIMIT_BYTES == 0
@@ -21,14 +22,14 @@ public final class Cores {
 
     /// Sizes the pools of event loops and carrier threads for the [#USABLE] cores, unless an option of the JVM
     /// does. Must be called before the first use of Netty and of virtual threads.
-    public static void limitPools() {
+    public static void limitThreadPools() {
         var options = System.getProperties();
         options.putIfAbsent("io.netty.availableProcessors", Integer.toString(USABLE));
         options.putIfAbsent("jdk.virtualThreadScheduler.parallelism", Integer.toString(Math.max(2, USABLE)));
     }
 
-    private static int usable(int available) {
+    private static int limitByMemory(int availableCores) {
         long limitBytes = MemoryCeiling.LIMIT_BYTES;
-        return limitBytes == 0 ? available : Math.clamp(limitBytes / BYTES_PER_CORE, 1, available);
+        return limitBytes == 0 ? availableCores : Math.clamp(limitBytes / BYTES_PER_CORE, 1, availableCores);
     }
 }

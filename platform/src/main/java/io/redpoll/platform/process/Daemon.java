@@ -23,20 +23,20 @@ public final class Daemon {
     private Daemon() {}
 
     /// Whether this is the second process.
-    public static boolean isServer() {
+    public static boolean isBackgroundProcess() {
         return System.getenv(CHILD_VARIABLE) != null;
     }
 
     /// Starts the second process, and waits until it is ready or has ended.
     ///
-    /// @param input the standard input of the server
+    /// @param standardInput the standard input of the server
     /// @return the exit code for the first process
-    public static int start(byte[] input) throws IOException {
+    public static int startInBackground(byte[] standardInput) throws IOException {
         var builder = new ProcessBuilder(command()).redirectErrorStream(true);
         builder.environment().put(CHILD_VARIABLE, "yes");
         var server = builder.start();
         try (var in = server.getOutputStream()) {
-            in.write(input);
+            in.write(standardInput);
         }
         var outputLines = new ArrayList<String>();
         try (var out = server.inputReader(StandardCharsets.UTF_8)) {

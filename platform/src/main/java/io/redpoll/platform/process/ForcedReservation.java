@@ -20,9 +20,9 @@ public final class ForcedReservation implements AutoCloseable {
     }
 
     /// Enlarges the reservation to this size. If clients have reserved the same room, waits some seconds for them.
-    public void grow(long bytes) {
+    public void growTo(long bytes) {
         if (bytes - reservedBytes >= STEP_BYTES) {
-            ceiling.force(bytes - reservedBytes);
+            ceiling.reserveForced(bytes - reservedBytes);
             reservedBytes = bytes;
         }
         for (; ceiling.isOverbookedByClients(); waitedMs++) {

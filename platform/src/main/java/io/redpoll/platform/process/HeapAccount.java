@@ -5,12 +5,12 @@ import java.util.concurrent.atomic.AtomicLong;
 /// The heap memory of one structure, within a share of the [HeapBudget]. Sizes are upper estimates in bytes. Safe for
 /// any thread.
 public final class HeapAccount {
-    private final HeapBudget owner;
+    private final HeapBudget budget;
     private final long bytesMax;
     private final AtomicLong usedBytes = new AtomicLong();
 
-    HeapAccount(HeapBudget owner, long bytesMax) {
-        this.owner = owner;
+    HeapAccount(HeapBudget budget, long bytesMax) {
+        this.budget = budget;
         this.bytesMax = bytesMax;
     }
 
@@ -19,10 +19,12 @@ public final class HeapAccount {
     /// @param bytes negative for freed memory, which always succeeds
     /// @return false if it does not fit; nothing is charged then
     public boolean tryCharge(long bytes) {
-        long ofAccount = usedBytes.addAndGet(bytes);
-        long ofOwner = owner.add(bytes);
+        long accountBytes = usedBytes.addAndGet(bytes);
+        long budgetBytes = budget.addUsedBytes(bytes);
         if (bytes > 0
-                && (ofAccount > bytesMax || ofOwner > owner.bytesMax() || !MeasuredHeap.allowsGrowth(ofOwner, bytes))) {
+                && (accountBytes > bytesMax
+                        || budgetBytes > budget.bytesMax()
+                        || !MeasuredHeap.allowsGrowth(budgetBytes, bytes))) {
             release(bytes);
             return false;
         }
@@ -34,7 +36,7 @@ public final class HeapAccount {
     /// @param bytes negative for freed memory
     public void charge(long bytes) {
         usedBytes.addAndGet(bytes);
-        owner.add(bytes);
+        budget.addUsedBytes(bytes);
     }
 
     public void release(long bytes) {

@@ -44,12 +44,12 @@ public enum HeapBudget {
     }
 
     /// Opens an account that may use the whole share.
-    public HeapAccount open() {
-        return open(bytesMax);
+    public HeapAccount openAccount() {
+        return openAccount(bytesMax);
     }
 
     /// Opens an account with a limit of its own. The share still limits all of the owner's accounts together.
-    public HeapAccount open(long accountBytesMax) {
+    public HeapAccount openAccount(long accountBytesMax) {
         return new HeapAccount(this, Math.min(accountBytesMax, bytesMax));
     }
 
@@ -64,7 +64,7 @@ public enum HeapBudget {
     }
 
     /// Returns the new sum.
-    long add(long bytes) {
+    long addUsedBytes(long bytes) {
         return usedBytes.addAndGet(bytes);
     }
 }

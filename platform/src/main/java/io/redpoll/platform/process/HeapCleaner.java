@@ -13,8 +13,8 @@ public final class HeapCleaner {
     private static final long PERIOD_MS = 60_000;
 
     // How often the heap is checked in a container, and while that has no room for all of it.
-    private static final long LIMITED_PERIOD_MS = 500;
-    private static final long SHORT_PERIOD_MS = 20;
+    private static final long CONTAINER_PERIOD_MS = 500;
+    private static final long LOW_MEMORY_PERIOD_MS = 20;
 
     /// How far the heap may grow beyond twice its live objects.
     static final long SLACK_BYTES = 48L << 20;
@@ -23,12 +23,12 @@ public final class HeapCleaner {
     static final long GARBAGE_BYTES_MIN = 16L << 20;
 
     private final LongSupplier usedBytes;
-    private final Runnable collect;
+    private final Runnable fullGc;
     private long liveBytes;
 
-    HeapCleaner(LongSupplier usedBytes, Runnable collect) {
+    HeapCleaner(LongSupplier usedBytes, Runnable fullGc) {
         this.usedBytes = usedBytes;
-        this.collect = collect;
+        this.fullGc = fullGc;
         liveBytes = usedBytes.getAsLong();
     }
 
@@ -43,7 +43,7 @@ public final class HeapCleaner {
             while (true) {
                 long dueAtNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PERIOD_MS);
                 while (System.nanoTime() - dueAtNs < 0) {
-                    collectIfShortAndPause();
+                    collectIfLowMemoryThenWait();
                 }
                 collectIfDue();
             }
@@ -52,14 +52,14 @@ public final class HeapCleaner {
         }
     }
 
-    private void collectIfShortAndPause() throws InterruptedException {
-        boolean isShort = MemoryCeiling.missingHeapBytes() > 0;
+    private void collectIfLowMemoryThenWait() throws InterruptedException {
+        boolean isShort = MemoryCeiling.heapDeficitBytes() > 0;
         if (isShort) {
             collectIfAbove(MeasuredHeap.usedBytesMax());
         }
-        Thread.sleep(MemoryCeiling.LIMIT_BYTES == 0 ? PERIOD_MS : SHORT_PERIOD_MS);
+        Thread.sleep(MemoryCeiling.LIMIT_BYTES == 0 ? PERIOD_MS : LOW_MEMORY_PERIOD_MS);
         if (!isShort) {
-            MemoryCeiling.PROCESS.awaitMissingHeap(LIMITED_PERIOD_MS);
+            MemoryCeiling.PROCESS.awaitHeapDeficit(CONTAINER_PERIOD_MS);
         }
     }
 
@@ -67,10 +67,10 @@ public final class HeapCleaner {
         collectIfAbove(2 * liveBytes + SLACK_BYTES);
     }
 
-    void collectIfAbove(long bytes) {
+    void collectIfAbove(long thresholdBytes) {
         long used = usedBytes.getAsLong();
-        if (used > Math.max(bytes, liveBytes + GARBAGE_BYTES_MIN)) {
-            collect.run();
+        if (used > Math.max(thresholdBytes, liveBytes + GARBAGE_BYTES_MIN)) {
+            fullGc.run();
             liveBytes = usedBytes.getAsLong();
         } else {
             liveBytes = Math.min(liveBytes, used); // the JVM may have collected by itself

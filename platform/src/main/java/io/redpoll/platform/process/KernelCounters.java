@@ -25,7 +25,7 @@ final class KernelCounters {
 
     /// Like [#read(String)], for a line with several fields.
     long read(String name, String field) {
-        var text = "\n" + text() + "\n";
+        var text = "\n" + readFile() + "\n";
         int line = text.indexOf("\n" + name);
         if (line < 0) {
             return 0;
@@ -39,7 +39,7 @@ final class KernelCounters {
         return Long.parseLong(value, 0, value.indexOf(' '), 10);
     }
 
-    private String text() {
+    private String readFile() {
         try {
             if (file == null) {
                 file = new RandomAccessFile(path, "r");

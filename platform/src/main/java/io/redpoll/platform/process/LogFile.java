@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
 public final class LogFile extends OutputStream {
     private final Path path;
     private OutputStream file;
-    private @Nullable Object identity;
+    private @Nullable Object openFileKey;
 
     /// @throws IOException if the file can neither be opened nor created
     public LogFile(Path path) throws IOException {
         this.path = path;
         this.file = open(path);
-        this.identity = identity(path);
+        this.openFileKey = fileKeyOf(path);
     }
 
     private static OutputStream open(Path path) throws IOException {
@@ -30,7 +30,7 @@ public final class LogFile extends OutputStream {
     }
 
     /// Device and inode if the system has them; null if there is no file.
-    private static @Nullable Object identity(Path path) {
+    private static @Nullable Object fileKeyOf(Path path) {
         try {
             return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
         } catch (IOException missing) {
@@ -45,7 +45,7 @@ public final class LogFile extends OutputStream {
 
     @Override
     public synchronized void write(byte[] bytes, int offset, int length) throws IOException {
-        if (!Objects.equals(identity, identity(path))) {
+        if (!Objects.equals(openFileKey, fileKeyOf(path))) {
             reopen();
         }
         file.write(bytes, offset, length);
@@ -60,7 +60,7 @@ public final class LogFile extends OutputStream {
         }
         file.close();
         file = next;
-        identity = identity(path);
+        openFileKey = fileKeyOf(path);
     }
 
     @Override

@@ -20,23 +20,23 @@ public final class MeasuredHeap {
     private static final long EXHAUSTED_BYTES = USED_BYTES_MAX + (HEAP_BYTES - USED_BYTES_MAX) / 3;
 
     /// The margin above the ceiling can take this much of the heap.
-    private static final long MISSING_BYTES_MAX = 16 << 20;
+    private static final long TOLERATED_DEFICIT_BYTES = 16 << 20;
 
     /// Clients must be able to connect and delete keys, however little memory is left.
-    private static final long USED_BYTES_MIN = 32 << 20;
+    private static final long ALWAYS_USABLE_BYTES = 32 << 20;
 
     /// An owner is checked each time that it has grown by this much.
-    private static final int STEP_BYTES = 256 << 10;
+    private static final int CHECK_STEP_BYTES = 256 << 10;
 
     /// If a garbage collection leaves less room for temporary memory, the next one would follow at once.
     private static final long FREED_BYTES_MIN = 2 << 20;
 
     /// After a refusal, owners cause no further garbage collection for this long.
-    private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long GC_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    private static final PausingCheck STEPS = new PausingCheck();
-    private static final PausingCheck SAMPLES = new PausingCheck();
-    private static final PausingCheck POLLS = new PausingCheck();
+    private static final PausingCheck STEP_CHECK = new PausingCheck();
+    private static final PausingCheck SAMPLED_CHECK = new PausingCheck();
+    private static final PausingCheck POLL_CHECK = new PausingCheck();
 
     private static volatile boolean isExhausted;
 
@@ -46,12 +46,12 @@ public final class MeasuredHeap {
     ///
     /// @param ownerBytes all that the owner has charged, including `newBytes`
     public static boolean allowsGrowth(long ownerBytes, long newBytes) {
-        if (ownerBytes / STEP_BYTES > (ownerBytes - newBytes) / STEP_BYTES) {
-            return STEPS.usesAtMost(usedBytesMaxForClients() - newBytes);
+        if (ownerBytes / CHECK_STEP_BYTES > (ownerBytes - newBytes) / CHECK_STEP_BYTES) {
+            return STEP_CHECK.tryShrinkUsageTo(usedBytesMaxForClients() - newBytes);
         }
         // Charges that are released again never reach a step, but what they leave behind adds up. So they are sampled.
-        if (isExhausted || ThreadLocalRandom.current().nextInt(STEP_BYTES) < newBytes) {
-            isExhausted = !SAMPLES.usesAtMost(EXHAUSTED_BYTES);
+        if (isExhausted || ThreadLocalRandom.current().nextInt(CHECK_STEP_BYTES) < newBytes) {
+            isExhausted = !SAMPLED_CHECK.tryShrinkUsageTo(EXHAUSTED_BYTES);
         }
         return !isExhausted;
     }
@@ -59,34 +59,34 @@ public final class MeasuredHeap {
     /// Whether memory that nobody is charged for has nearly filled the heap. After true, it returns false for a
     /// while, so that the caller's reaction can take effect.
     public static boolean pollExhaustion() {
-        return !POLLS.isPaused() && !POLLS.usesAtMost(EXHAUSTED_BYTES);
+        return !POLL_CHECK.isPaused() && !POLL_CHECK.tryShrinkUsageTo(EXHAUSTED_BYTES);
     }
 
     /// Whether the heap can take this many more bytes for a moment, although nobody is charged for them.
-    public static boolean allowsTemporary(long newBytes) {
-        long fittingBytes = HEAP_BYTES + MISSING_BYTES_MAX - MemoryCeiling.missingHeapBytes();
-        long bytesMax = Math.min(exhaustedBytesBeside(HeapGrant.totalBytes()), fittingBytes) - newBytes;
-        return usedBytes() <= bytesMax || SAMPLES.usesAtMost(bytesMax - FREED_BYTES_MIN);
+    public static boolean hasRoomForTemporary(long newBytes) {
+        long fittingBytes = HEAP_BYTES + TOLERATED_DEFICIT_BYTES - MemoryCeiling.heapDeficitBytes();
+        long bytesMax = Math.min(exhaustedBytesWithGrants(HeapGrant.totalBytes()), fittingBytes) - newBytes;
+        return usedBytes() <= bytesMax || SAMPLED_CHECK.tryShrinkUsageTo(bytesMax - FREED_BYTES_MIN);
     }
 
     /// Whether this many more bytes would nearly fill the heap. Only memory that nobody is charged for leads to that.
     public static boolean isExhaustedBy(long newBytes) {
-        return !SAMPLES.usesAtMost(EXHAUSTED_BYTES - newBytes);
+        return !SAMPLED_CHECK.tryShrinkUsageTo(EXHAUSTED_BYTES - newBytes);
     }
 
     /// Repeats a refusal for a while, instead of causing another garbage collection.
     private static final class PausingCheck {
-        private volatile long refusedAtNs = System.nanoTime() - PAUSE_NS;
+        private volatile long refusedAtNs = System.nanoTime() - GC_BACKOFF_NS;
 
         boolean isPaused() {
-            return System.nanoTime() - refusedAtNs < PAUSE_NS;
+            return System.nanoTime() - refusedAtNs < GC_BACKOFF_NS;
         }
 
-        boolean usesAtMost(long bytes) {
+        boolean tryShrinkUsageTo(long bytes) {
             if (isPaused()) {
                 return usedBytes() <= bytes;
             }
-            boolean fits = MeasuredHeap.usesAtMost(bytes);
+            boolean fits = MeasuredHeap.tryShrinkUsageTo(bytes);
             if (!fits) {
                 refusedAtNs = System.nanoTime();
             }
@@ -96,7 +96,7 @@ public final class MeasuredHeap {
 
     /// Whether this many more bytes fit into the heap, and the process has room for it to grow that far.
     public static boolean hasRoom(long newBytes) {
-        return usesAtMost(usedBytesMaxBeside(HeapGrant.totalBytes()) - newBytes);
+        return tryShrinkUsageTo(usedBytesMaxWithGrants(HeapGrant.totalBytes()) - newBytes);
     }
 
     /// Like [#hasRoom(long)], but also false if more than half of the heap is in use and charged to nobody.
@@ -105,32 +105,32 @@ public final class MeasuredHeap {
     public static boolean hasRoomForClient(long newBytes) {
         var owners = Arrays.stream(HeapBudget.values());
         long chargedBytes = owners.mapToLong(HeapBudget::usedBytes).sum();
-        return usesAtMost(Math.min(usedBytesMaxForClients(), chargedBytes + HEAP_BYTES / 2) - newBytes);
+        return tryShrinkUsageTo(Math.min(usedBytesMaxForClients(), chargedBytes + HEAP_BYTES / 2) - newBytes);
     }
 
     private static long usedBytesMaxForClients() {
-        return usedBytesMaxBeside(Math.min(HeapBudget.COMMANDS.usedBytes(), HeapBudget.COMMANDS.bytesMax()));
+        return usedBytesMaxWithGrants(Math.min(HeapBudget.COMMANDS.usedBytes(), HeapBudget.COMMANDS.bytesMax()));
     }
 
-    private static long usedBytesMaxBeside(long grantedBytes) {
-        return Math.min(usedBytesMax(), exhaustedBytesBeside(grantedBytes));
+    private static long usedBytesMaxWithGrants(long grantedBytes) {
+        return Math.min(usedBytesMax(), exhaustedBytesWithGrants(grantedBytes));
     }
 
     /// Leaves room for memory that running scripts were granted, and may allocate without another check. A table
     /// of booleans takes only a fifth of its charge, until it gets numbers.
-    private static long exhaustedBytesBeside(long grantedBytes) {
+    private static long exhaustedBytesWithGrants(long grantedBytes) {
         return EXHAUSTED_BYTES - grantedBytes / 5 * 4;
     }
 
     /// The collector keeps two fifths of the heap free, and garbage makes them resident.
     static long usedBytesMax() {
-        long missingBytes = MemoryCeiling.missingHeapBytes() - MISSING_BYTES_MAX;
+        long missingBytes = MemoryCeiling.heapDeficitBytes() - TOLERATED_DEFICIT_BYTES;
         return missingBytes <= 0
                 ? USED_BYTES_MAX
-                : Math.min(USED_BYTES_MAX, Math.max(USED_BYTES_MIN, (HEAP_BYTES - missingBytes) / 5 * 3));
+                : Math.min(USED_BYTES_MAX, Math.max(ALWAYS_USABLE_BYTES, (HEAP_BYTES - missingBytes) / 5 * 3));
     }
 
-    private static boolean usesAtMost(long bytes) {
+    private static boolean tryShrinkUsageTo(long bytes) {
         if (usedBytes() <= bytes) {
             return true;
         }

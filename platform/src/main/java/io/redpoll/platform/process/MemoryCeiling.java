@@ -20,18 +20,18 @@ public final class MemoryCeiling {
     /// The limit of the container or the systemd unit, as bin/launch found it; 0 if there is none.
     public static final long LIMIT_BYTES = Long.getLong("redpoll.memory-limit", 0);
 
-    private static final @Nullable String CGROUP_STAT = System.getProperty("redpoll.memory-stat");
+    private static final @Nullable String CGROUP_STAT_PATH = System.getProperty("redpoll.memory-stat");
 
     /// Whether the kernel's socket buffers count towards the limit, as with cgroup v2.
-    public static final boolean COUNTS_SOCKETS = CGROUP_STAT != null;
+    public static final boolean COUNTS_SOCKETS = CGROUP_STAT_PATH != null;
 
-    private static final CommittedMemory COMMITTED = new CommittedMemory(LIMIT_BYTES, CGROUP_STAT);
+    private static final CommittedMemory COMMITTED_MEMORY = new CommittedMemory(LIMIT_BYTES, CGROUP_STAT_PATH);
 
     public static final MemoryCeiling PROCESS =
-            new MemoryCeiling(LIMIT_BYTES, COMMITTED, NativeHeap::trim, MonotonicClock.SYSTEM);
+            new MemoryCeiling(LIMIT_BYTES, COMMITTED_MEMORY, NativeHeap::trim, MonotonicClock.SYSTEM);
 
     /// The [#roomBytes()] of a process without a limit. Sums with it do not overflow.
-    private static final long UNLIMITED = Long.MAX_VALUE / 4;
+    private static final long UNLIMITED_ROOM_BYTES = Long.MAX_VALUE / 4;
 
     /// The distance from the limit: for the program's files, the kernel, and growth between two measurements. It
     /// shrinks below 256 MiB, because the JVM alone nearly fills 128 MiB.
@@ -39,7 +39,7 @@ public final class MemoryCeiling {
 
     /// The part of the margin that neither data nor large buffers may take. They are swapped instead. It
     /// includes the kernel's page tables, which take 1/512 of the memory and of the swap files.
-    public static final long LAST_BYTES = (12 << 20) + LIMIT_BYTES / 128;
+    public static final long EMERGENCY_MARGIN_BYTES = (12 << 20) + LIMIT_BYTES / 128;
 
     /// Above the ceiling, the process is trimmed each time that it has grown by this much.
     private static final long TRIM_STEP_BYTES = 2 << 20;
@@ -50,20 +50,20 @@ public final class MemoryCeiling {
     /// More than a core can fill.
     private static final int FILLED_BYTES_PER_NS = 4;
 
-    private static final long INTERVAL_NS_MIN = TimeUnit.MICROSECONDS.toNanos(500);
-    private static final long INTERVAL_NS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long MEASURE_INTERVAL_NS_MIN = TimeUnit.MICROSECONDS.toNanos(500);
+    private static final long MEASURE_INTERVAL_NS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final int cores = Runtime.getRuntime().availableProcessors();
     private final LongSupplier usedBytes;
-    private final BooleanSupplier trim;
+    private final BooleanSupplier trimNativeHeap;
     private final MonotonicClock clock;
-    private final Semaphore heapShortage = new Semaphore(0);
+    private final Semaphore heapShortageSignal = new Semaphore(0);
     private LongSupplier limitBytes;
     private long promisedBytes;
     private long leastBytesSinceTrim;
-    private volatile long bytes;
+    private volatile long ceilingBytes;
     private volatile long roomBytes;
-    private volatile long validUntilNs;
+    private volatile long nextMeasurementAtNs;
     private final AtomicLong reservedBytes = new AtomicLong();
 
     /// The part of [#reservedBytes] that belongs to [ForcedReservation]s.
@@ -78,75 +78,76 @@ public final class MemoryCeiling {
         this(limitBytes, usedBytes, () -> false, clock);
     }
 
-    /// @param trim see [NativeHeap#trim()]
-    MemoryCeiling(long limitBytes, LongSupplier usedBytes, BooleanSupplier trim, MonotonicClock clock) {
-        this.trim = trim;
+    /// @param trimNativeHeap see [NativeHeap#trim()]
+    MemoryCeiling(long limitBytes, LongSupplier usedBytes, BooleanSupplier trimNativeHeap, MonotonicClock clock) {
+        this.trimNativeHeap = trimNativeHeap;
         this.limitBytes = () -> limitBytes;
-        this.bytes = below(limitBytes);
+        this.ceilingBytes = ceilingForLimit(limitBytes);
         this.usedBytes = usedBytes;
         this.clock = clock;
-        this.validUntilNs = clock.nowNs();
+        this.nextMeasurementAtNs = clock.nowNs();
     }
 
-    private static long below(long limitBytes) {
+    private static long ceilingForLimit(long limitBytes) {
         return limitBytes - Math.clamp(limitBytes / 4 - MARGIN_BYTES, 0, MARGIN_BYTES) - limitBytes / 100;
     }
 
     /// Replaces the limit.
     ///
-    /// @param nextBytes read at each measurement, until it returns 0 for no limit
-    public synchronized void limitTo(LongSupplier nextBytes) {
-        limitBytes = nextBytes;
-        measure();
+    /// @param newLimitBytes read at each measurement, until it returns 0 for no limit
+    public synchronized void setLimit(LongSupplier newLimitBytes) {
+        limitBytes = newLimitBytes;
+        measureRoomBytes();
     }
 
     /// Whether the process is short of memory, and the kernel's socket buffers are a large part of it.
     public static boolean isFilledBySockets() {
-        return !PROCESS.hasRoom(PROCESS.bytes / 16) && COMMITTED.socketBytes() > PROCESS.bytes / 32;
+        return !PROCESS.hasRoom(PROCESS.ceilingBytes / 16)
+                && COMMITTED_MEMORY.socketBytes() > PROCESS.ceilingBytes / 32;
     }
 
     /// The kernel's socket buffers in the last measurement; 0 if they do not count towards the limit.
     public static long socketBytes() {
-        return COMMITTED.socketBytes();
+        return COMMITTED_MEMORY.socketBytes();
     }
 
     /// Counts memory that the kernel may take for this process, and that no measurement shows.
     ///
     /// @param bytes negative to take them back
     public static void addKernelBytes(long bytes) {
-        COMMITTED.addKernelBytes(bytes);
+        COMMITTED_MEMORY.addKernelBytes(bytes);
     }
 
     /// Whether this much more memory would take the process above [#LIMIT_BYTES].
     public static boolean isAboveLimitWith(long moreBytes) {
-        return LIMIT_BYTES > 0 && !PROCESS.hasRoom(moreBytes - (LIMIT_BYTES - PROCESS.bytes));
+        return LIMIT_BYTES > 0 && !PROCESS.hasRoom(moreBytes - (LIMIT_BYTES - PROCESS.ceilingBytes));
     }
 
-    /// Whether this much more memory would take the process within [#LAST_BYTES] of [#LIMIT_BYTES].
+    /// Whether this much more memory would take the process within [#EMERGENCY_MARGIN_BYTES] of [#LIMIT_BYTES].
     public static boolean isAtLimitWith(long moreBytes) {
-        return isAboveLimitWith(moreBytes + LAST_BYTES);
+        return isAboveLimitWith(moreBytes + EMERGENCY_MARGIN_BYTES);
     }
 
     /// By how much the process would be above its ceiling if all of the heap were resident; 0 if it would not.
-    static long missingHeapBytes() {
+    static long heapDeficitBytes() {
         if (LIMIT_BYTES == 0) {
             return 0;
         }
         long roomBytes = PROCESS.roomBytes();
-        long lentBytes = COMMITTED.lentHeapBytes();
+        long lentBytes = COMMITTED_MEMORY.uncountedHeapBytes();
         // Reservations may be filled already. So they keep the heap from growing, but do not make it shrink.
         long takenBytes = Math.min(PROCESS.reservedHeapBytes, lentBytes - PROCESS.unreservedBytes());
         return Math.max(0, Math.max(lentBytes - roomBytes, takenBytes));
     }
 
-    /// Waits until a measurement finds that [heap may be missing][#missingHeapBytes()]; false after the timeout.
-    boolean awaitMissingHeap(long timeoutMs) throws InterruptedException {
-        return heapShortage.tryAcquire(timeoutMs, TimeUnit.MILLISECONDS);
+    /// Waits until a measurement finds that [heap may be missing][#heapDeficitBytes()]; false after the timeout.
+    boolean awaitHeapDeficit(long timeoutMs) throws InterruptedException {
+        return heapShortageSignal.tryAcquire(timeoutMs, TimeUnit.MILLISECONDS);
     }
 
     /// Lets a container's process measure and trim itself in time. Code that allocates and frees buffers without a
     /// check must call it, because each buffer may get other pages of the [NativeHeap], and these stay resident.
-    public static void poll() {
+    public static void measureIfDue() {
         if (LIMIT_BYTES > 0) {
             PROCESS.roomBytes();
         }
@@ -154,20 +155,20 @@ public final class MemoryCeiling {
 
     /// The ceiling; 0 if there is none.
     public long bytes() {
-        return bytes;
+        return ceilingBytes;
     }
 
     /// How much more memory the process may use; negative above the ceiling.
     public long roomBytes() {
-        if (bytes == 0) {
-            return UNLIMITED;
+        if (ceilingBytes == 0) {
+            return UNLIMITED_ROOM_BYTES;
         }
-        return clock.nowNs() - validUntilNs < 0 ? roomBytes : measure();
+        return clock.nowNs() - nextMeasurementAtNs < 0 ? roomBytes : measureRoomBytes();
     }
 
     /// Like [#roomBytes()], without the reservations. One that is being filled counts twice.
     public long unreservedBytes() {
-        return bytes == 0 ? UNLIMITED : roomBytes() - withSpare(reservedBytes.get());
+        return ceilingBytes == 0 ? UNLIMITED_ROOM_BYTES : roomBytes() - withSafetyMargin(reservedBytes.get());
     }
 
     /// The room for memory that grows without a reservation, such as caches. Reservations reduce it,
@@ -192,38 +193,38 @@ public final class MemoryCeiling {
     }
 
     /// Whether so little is left that new writes should wait. The rest is for those that have begun.
-    public boolean isNear() {
-        return spareBytes() < 0;
+    public boolean isNearCeiling() {
+        return bytesUntilNearCeiling() < 0;
     }
 
-    /// How much more the process may use until it [is near][#isNear()] the ceiling.
-    public long spareBytes() {
-        return roomBytes() - bytes / 32;
+    /// How much more the process may use until it [is near][#isNearCeiling()] the ceiling.
+    public long bytesUntilNearCeiling() {
+        return roomBytes() - ceilingBytes / 32;
     }
 
     /// Keeps other callers from reserving this memory, until [#release(long)].
     ///
     /// @return false if it does not fit; nothing is reserved then
     public synchronized boolean tryReserve(long moreBytes) {
-        boolean fits = bytes == 0 || withSpare(reservedBytes.get() + moreBytes) <= measure();
+        boolean fits = ceilingBytes == 0 || withSafetyMargin(reservedBytes.get() + moreBytes) <= measureRoomBytes();
         if (fits) {
             reserve(moreBytes);
         }
         return fits;
     }
 
-    private static long withSpare(long reserved) {
+    private static long withSafetyMargin(long reserved) {
         return reserved + reserved / RESERVED_BYTES_PER_SPARE_BYTE;
     }
 
     /// Like [#tryReserve(long)], even if it does not fit.
     synchronized void reserve(long moreBytes) {
         boolean isFirst = reservedBytes.getAndAdd(moreBytes) == 0;
-        reservedHeapBytes = Math.max(isFirst ? 0 : reservedHeapBytes, COMMITTED.lentHeapBytes());
-        validUntilNs = clock.nowNs();
+        reservedHeapBytes = Math.max(isFirst ? 0 : reservedHeapBytes, COMMITTED_MEMORY.uncountedHeapBytes());
+        nextMeasurementAtNs = clock.nowNs();
     }
 
-    void force(long moreBytes) {
+    void reserveForced(long moreBytes) {
         reserve(moreBytes);
         forcedBytes.addAndGet(moreBytes);
     }
@@ -241,40 +242,40 @@ public final class MemoryCeiling {
     /// makes the process free other memory.
     ///
     /// @param moreBytes negative just before the memory is filled
-    public synchronized void promise(long moreBytes) {
+    public synchronized void addPromisedBytes(long moreBytes) {
         promisedBytes += moreBytes;
-        measure();
+        measureRoomBytes();
     }
 
     /// Ends a reservation, when its memory has been filled or is not needed any more.
     public synchronized void release(long reserved) {
-        if (bytes != 0) {
-            measure();
+        if (ceilingBytes != 0) {
+            measureRoomBytes();
         }
         reservedBytes.addAndGet(-reserved);
     }
 
-    private synchronized long measure() {
-        long ceiling = below(limitBytes.getAsLong());
-        long room = ceiling == 0 ? UNLIMITED : ceiling - trimmedBytes(ceiling) - promisedBytes;
+    private synchronized long measureRoomBytes() {
+        long ceiling = ceilingForLimit(limitBytes.getAsLong());
+        long room = ceiling == 0 ? UNLIMITED_ROOM_BYTES : ceiling - trimAndMeasureUsedBytes(ceiling) - promisedBytes;
         roomBytes = room;
-        bytes = ceiling;
-        long unreserved = room - withSpare(reservedBytes.get());
+        ceilingBytes = ceiling;
+        long unreserved = room - withSafetyMargin(reservedBytes.get());
         long fillNs = unreserved / FILLED_BYTES_PER_NS / cores;
-        validUntilNs = clock.nowNs() + Math.clamp(fillNs, INTERVAL_NS_MIN, INTERVAL_NS_MAX);
-        if (unreserved < COMMITTED.lentHeapBytes() && heapShortage.availablePermits() == 0) {
-            heapShortage.release();
+        nextMeasurementAtNs = clock.nowNs() + Math.clamp(fillNs, MEASURE_INTERVAL_NS_MIN, MEASURE_INTERVAL_NS_MAX);
+        if (unreserved < COMMITTED_MEMORY.uncountedHeapBytes() && heapShortageSignal.availablePermits() == 0) {
+            heapShortageSignal.release();
         }
         return room;
     }
 
-    private long trimmedBytes(long ceiling) {
+    private long trimAndMeasureUsedBytes(long ceiling) {
         long used = usedBytes.getAsLong();
         leastBytesSinceTrim = Math.min(leastBytesSinceTrim, used);
         if (used <= ceiling || used < leastBytesSinceTrim + TRIM_STEP_BYTES) {
             return used;
         }
-        leastBytesSinceTrim = trim.getAsBoolean() ? usedBytes.getAsLong() : used;
+        leastBytesSinceTrim = trimNativeHeap.getAsBoolean() ? usedBytes.getAsLong() : used;
         return leastBytesSinceTrim;
     }
 }

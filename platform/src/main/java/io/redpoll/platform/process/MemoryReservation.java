@@ -15,15 +15,15 @@ public final class MemoryReservation implements AutoCloseable {
     /// Reserves room for the next step. Releases the previous step, whose memory must be filled by now.
     ///
     /// @return false if there is no room
-    public boolean tryRenew(long bytes) {
+    public boolean tryReserveNextStep(long bytes) {
         close();
-        return tryGrow(bytes);
+        return tryGrowTo(bytes);
     }
 
     /// Enlarges the reservation to this size.
     ///
     /// @return false if there is no room; the reservation stays as it was
-    public boolean tryGrow(long bytes) {
+    public boolean tryGrowTo(long bytes) {
         if (bytes - reservedBytes < RESERVED_BYTES_MIN) {
             return true;
         }
@@ -32,8 +32,8 @@ public final class MemoryReservation implements AutoCloseable {
         return fits;
     }
 
-    /// Like [#tryGrow(long)], for memory that will be filled even if there is no room.
-    public void grow(long bytes) {
+    /// Like [#tryGrowTo(long)], for memory that will be filled even if there is no room.
+    public void forceGrowTo(long bytes) {
         if (bytes > reservedBytes) {
             ceiling.reserve(bytes - reservedBytes);
             reservedBytes = bytes;

@@ -22,22 +22,22 @@ import org.jspecify.annotations.Nullable;
 /// Messages are datagrams to the socket in the environment variable `NOTIFY_SOCKET`. If it is not set, nothing is sent.
 /// Safe for use by any thread.
 public final class ServiceManager {
-    private static final long REPORT_SECONDS = 5;
+    private static final long REPORT_PERIOD_SECONDS = 5;
 
     /// During startup and shutdown, each report extends systemd's timeout by this time.
-    private static final long EXTENSION_US = TimeUnit.SECONDS.toMicros(60);
+    private static final long TIMEOUT_EXTENSION_US = TimeUnit.SECONDS.toMicros(60);
 
     private static final long SEND_SECONDS_MAX = 1;
 
     private final Map<String, String> environment;
-    private final @Nullable DomainSocketAddress socket;
-    private final @Nullable EventLoopGroup thread;
+    private final @Nullable DomainSocketAddress notifySocket;
+    private final @Nullable EventLoopGroup eventLoop;
     private volatile boolean isReady;
 
-    private ServiceManager(Map<String, String> environment, @Nullable DomainSocketAddress socket) {
+    private ServiceManager(Map<String, String> environment, @Nullable DomainSocketAddress notifySocket) {
         this.environment = environment;
-        this.socket = socket;
-        this.thread = socket == null
+        this.notifySocket = notifySocket;
+        this.eventLoop = notifySocket == null
                 ? null
                 : new MultiThreadIoEventLoopGroup(
                         1, Thread.ofPlatform().name("systemd").daemon().factory(), EpollIoHandler.newFactory());
@@ -50,18 +50,18 @@ public final class ServiceManager {
     }
 
     /// Whether systemd has started this process, and `supervised` allows messages to it.
-    public static boolean isSystemd(String supervised) {
-        return isSystemd(supervised, System.getenv());
+    public static boolean isSupervisedBySystemd(String supervised) {
+        return isSupervisedBySystemd(supervised, System.getenv());
     }
 
-    private static boolean isSystemd(String supervised, Map<String, String> environment) {
+    private static boolean isSupervisedBySystemd(String supervised, Map<String, String> environment) {
         return (supervised.equals("systemd") || supervised.equals("auto"))
                 && !environment.getOrDefault("NOTIFY_SOCKET", "").isEmpty()
                 && Epoll.isAvailable();
     }
 
     static ServiceManager of(String supervised, Map<String, String> environment) {
-        if (!isSystemd(supervised, environment)) {
+        if (!isSupervisedBySystemd(supervised, environment)) {
             return new ServiceManager(environment, null);
         }
         var path = environment.getOrDefault("NOTIFY_SOCKET", "");
@@ -72,13 +72,13 @@ public final class ServiceManager {
     }
 
     /// Whether `supervised` names a service manager that did not start this process, or that is not supported.
-    public static boolean isMissing(String supervised) {
-        return !supervised.equals("no") && !supervised.equals("auto") && !isSystemd(supervised);
+    public static boolean isSupervisorMissing(String supervised) {
+        return !supervised.equals("no") && !supervised.equals("auto") && !isSupervisedBySystemd(supervised);
     }
 
     /// Whether messages are sent to systemd.
-    public boolean isPresent() {
-        return socket != null;
+    public boolean isNotifyingSystemd() {
+        return notifySocket != null;
     }
 
     /// Reports the progress of startup or shutdown, at once and then every 5 s, which extends systemd's timeout. Also
@@ -86,14 +86,14 @@ public final class ServiceManager {
     ///
     /// @param progress returns one line for `systemctl status` during startup or shutdown; empty at other times
     /// @param isAlive whether the process is healthy; false makes systemd restart it
-    public void report(Supplier<String> progress, BooleanSupplier isAlive) {
-        var reporting = thread;
+    public void startReporting(Supplier<String> progress, BooleanSupplier isAlive) {
+        var reporting = eventLoop;
         if (reporting == null) {
             return;
         }
         reportProgress(progress.get());
         reporting.scheduleAtFixedRate(
-                () -> reportProgress(progress.get()), REPORT_SECONDS, REPORT_SECONDS, TimeUnit.SECONDS);
+                () -> reportProgress(progress.get()), REPORT_PERIOD_SECONDS, REPORT_PERIOD_SECONDS, TimeUnit.SECONDS);
         long watchdogUs = watchdogUs();
         if (watchdogUs > 0) {
             reporting.scheduleAtFixedRate(
@@ -110,7 +110,7 @@ public final class ServiceManager {
 
     private void reportProgress(String progress) {
         if (!progress.isEmpty()) {
-            send("STATUS=" + progress + "\nEXTEND_TIMEOUT_USEC=" + EXTENSION_US);
+            send("STATUS=" + progress + "\nEXTEND_TIMEOUT_USEC=" + TIMEOUT_EXTENSION_US);
         }
     }
 
@@ -123,17 +123,17 @@ public final class ServiceManager {
     }
 
     /// Reports that the process is ready, so that systemd starts units that wait for it.
-    public void ready(String status) {
+    public void reportReady(String status) {
         isReady = true;
         send("READY=1\nSTATUS=" + status);
     }
 
     /// Reports the shutdown. Returns when systemd has the message, at the latest after a second.
-    public void stopping() {
+    public void reportStopping() {
         if (isReady) {
             send("STOPPING=1\nSTATUS=Ending");
         }
-        var sending = thread;
+        var sending = eventLoop;
         if (sending != null) {
             sending.submit(() -> {}).awaitUninterruptibly(SEND_SECONDS_MAX, TimeUnit.SECONDS);
         }
@@ -141,14 +141,14 @@ public final class ServiceManager {
 
     /// Connects for each message, because systemd may have been restarted since the last one.
     private void send(String message) {
-        if (thread == null) {
+        if (eventLoop == null) {
             return;
         }
         new Bootstrap()
-                .group(thread)
+                .group(eventLoop)
                 .channel(EpollDomainDatagramChannel.class)
                 .handler(new ChannelInboundHandlerAdapter())
-                .connect(socket)
+                .connect(notifySocket)
                 .addListener((ChannelFutureListener) connected -> {
                     if (connected.isSuccess()) {
                         connected

@@ -8,8 +8,8 @@ public final class GrowingTimeout {
     private int factor = 1;
 
     /// The timeout for the next request, in the unit of the argument.
-    public long of(long usual) {
-        return usual * factor;
+    public long of(long baseTimeout) {
+        return baseTimeout * factor;
     }
 
     /// Called when a request has timed out.

@@ -34,16 +34,16 @@ public final class LogThrottle {
     }
 
     /// Takes permits, unless too few are left in this minute.
-    public synchronized boolean tryAcquire(int wanted) {
+    public synchronized boolean tryAcquire(int permitCount) {
         long nowNs = clock.nowNs();
         if (nowNs - refillAtNs >= 0) {
             refillAtNs = nowNs + INTERVAL_NS;
             permits = permitsMax;
         }
-        if (wanted > permits) {
+        if (permitCount > permits) {
             return false;
         }
-        permits -= wanted;
+        permits -= permitCount;
         return true;
     }
 }

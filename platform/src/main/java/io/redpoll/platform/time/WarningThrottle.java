@@ -16,7 +16,7 @@ public final class WarningThrottle implements Filter {
     private record Throttles(LogThrottle lines, LogThrottle gapNotices) {}
 
     private final MonotonicClock clock;
-    private final Map<String, Throttles> byLogger = new ConcurrentHashMap<>();
+    private final Map<String, Throttles> throttlesByLogger = new ConcurrentHashMap<>();
 
     public WarningThrottle(MonotonicClock clock) {
         this.clock = clock;
@@ -27,7 +27,7 @@ public final class WarningThrottle implements Filter {
         if (entry.getLevel().intValue() < Level.WARNING.intValue()) {
             return true;
         }
-        var throttles = byLogger.computeIfAbsent(
+        var throttles = throttlesByLogger.computeIfAbsent(
                 String.valueOf(entry.getLoggerName()),
                 _ -> new Throttles(new LogThrottle(clock, LINES_PER_MINUTE_MAX), new LogThrottle(clock)));
         if (throttles.lines().tryAcquire()) {

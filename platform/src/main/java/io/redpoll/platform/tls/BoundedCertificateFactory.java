@@ -28,8 +28,8 @@ import org.bouncycastle.util.io.pem.PemReader;
 /// A trust manager would be too late. But the JDK's TLS and Netty's BoringSSL both ask the first provider for a
 /// factory, and give it each certificate in a `ByteArrayInputStream` of its own.
 final class BoundedCertificateFactory extends CertificateFactorySpi {
-    private static final String TYPE = "X.509";
-    private static final Provider JDK = Security.getProvider("SUN");
+    private static final String CERTIFICATE_TYPE = "X.509";
+    private static final Provider JDK_PROVIDER = Security.getProvider("SUN");
 
     /// The JDK caches 750 certificates, and no garbage collection frees them until the heap is full. So the cache is
     /// cleared after this many bytes, which take up to 70 times as much when they are parsed.
@@ -44,12 +44,12 @@ final class BoundedCertificateFactory extends CertificateFactorySpi {
 
     /// Parses a certificate without any limit.
     static X509Certificate parseTrusted(byte[] encoded) throws CertificateException {
-        return (X509Certificate) jdk().generateCertificate(new ByteArrayInputStream(encoded));
+        return (X509Certificate) jdkFactory().generateCertificate(new ByteArrayInputStream(encoded));
     }
 
-    private static CertificateFactory jdk() {
+    private static CertificateFactory jdkFactory() {
         try {
-            return CertificateFactory.getInstance(TYPE, JDK);
+            return CertificateFactory.getInstance(CERTIFICATE_TYPE, JDK_PROVIDER);
         } catch (CertificateException missing) {
             throw new AssertionError(missing);
         }
@@ -58,9 +58,9 @@ final class BoundedCertificateFactory extends CertificateFactorySpi {
     @Override
     public Certificate engineGenerateCertificate(InputStream in) throws CertificateException {
         if (!(in instanceof ByteArrayInputStream received)) {
-            return jdk().generateCertificate(in); // a file
+            return jdkFactory().generateCertificate(in); // a file
         }
-        var encoded = withoutPem(received.readAllBytes());
+        var encoded = decodeIfPem(received.readAllBytes());
         CertificateShape.check(encoded);
         if (PARSED_BYTES.addAndGet(encoded.length) > CACHED_BYTES_MAX) {
             PARSED_BYTES.set(0);
@@ -71,14 +71,14 @@ final class BoundedCertificateFactory extends CertificateFactorySpi {
 
     private static void clearCache() {
         try {
-            jdk().generateCertificate(null);
+            jdkFactory().generateCertificate(null);
         } catch (CertificateException expected) {
             // The JDK has no other way to clear its cache.
         }
     }
 
     /// Netty passes a certificate of its own as PEM, and so could a peer.
-    private static byte[] withoutPem(byte[] received) throws CertificateException {
+    private static byte[] decodeIfPem(byte[] received) throws CertificateException {
         if (received.length == 0 || received[0] != '-') {
             return received;
         }
@@ -92,22 +92,22 @@ final class BoundedCertificateFactory extends CertificateFactorySpi {
 
     @Override
     public Collection<? extends Certificate> engineGenerateCertificates(InputStream in) throws CertificateException {
-        return jdk().generateCertificates(in);
+        return jdkFactory().generateCertificates(in);
     }
 
     @Override
     public CertPath engineGenerateCertPath(List<? extends Certificate> certificates) throws CertificateException {
-        return jdk().generateCertPath(certificates);
+        return jdkFactory().generateCertPath(certificates);
     }
 
     @Override
     public CRL engineGenerateCRL(InputStream in) throws CRLException {
-        return jdk().generateCRL(in);
+        return jdkFactory().generateCRL(in);
     }
 
     @Override
     public Collection<? extends CRL> engineGenerateCRLs(InputStream in) throws CRLException {
-        return jdk().generateCRLs(in);
+        return jdkFactory().generateCRLs(in);
     }
 
     private static final class FirstProvider extends Provider {
@@ -116,7 +116,7 @@ final class BoundedCertificateFactory extends CertificateFactorySpi {
         FirstProvider() {
             super("RedpollCertificates", "1", "limits the certificates of peers");
             var name = BoundedCertificateFactory.class.getName();
-            putService(new Service(this, "CertificateFactory", TYPE, name, List.of(), Map.of()) {
+            putService(new Service(this, "CertificateFactory", CERTIFICATE_TYPE, name, List.of(), Map.of()) {
                 @Override
                 public Object newInstance(Object unused) {
                     return new BoundedCertificateFactory();

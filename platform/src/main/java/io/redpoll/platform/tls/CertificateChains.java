@@ -13,14 +13,14 @@ final class CertificateChains {
 
     /// Returns the file's first certificate, followed by its issuers in order. As in OpenSSL, intermediate certificates
     /// that the file lacks are taken from the authorities.
-    static List<X509Certificate> complete(List<X509Certificate> file, List<X509Certificate> authorities) {
-        var candidates = new ArrayList<>(file);
+    static List<X509Certificate> buildChain(List<X509Certificate> fileCertificates, List<X509Certificate> authorities) {
+        var candidates = new ArrayList<>(fileCertificates);
         authorities.stream()
                 .filter(authority -> !isSelfIssued(authority))
                 .sorted(Comparator.comparing(X509Certificate::getNotAfter).reversed())
                 .forEach(candidates::add);
         var chain = new ArrayList<X509Certificate>();
-        var next = Optional.of(file.getFirst());
+        var next = Optional.of(fileCertificates.getFirst());
         while (next.isPresent()) {
             var certificate = next.get();
             chain.add(certificate);

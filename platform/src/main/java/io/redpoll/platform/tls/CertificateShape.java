@@ -38,13 +38,13 @@ final class CertificateShape {
     private static final int UTF8_STRING = 0x0c;
     private static final int PRINTABLE_STRING = 0x13;
     private static final int SEQUENCE = 0x30;
-    private static final int CONSTRUCTED = 0x20;
-    private static final int CONTEXT_SPECIFIC = 0x80;
+    private static final int CONSTRUCTED_BIT = 0x20;
+    private static final int CONTEXT_SPECIFIC_BIT = 0x80;
     private static final int INDEFINITE_LENGTH = 0x80;
     private static final int LENGTH_BYTES_MAX = 4;
 
     /// The level of the value of an extension.
-    private static final int EXTENSION_DEPTH = 6;
+    private static final int EXTENSION_VALUE_DEPTH = 6;
 
     private final byte[] encoded;
     private int elementCount;
@@ -78,7 +78,8 @@ final class CertificateShape {
             int tag = encoded[at++] & 0xff;
             long length = encoded[at++] & 0xff;
             // The JDK joins the parts of a constructed string, so they could hide any elements.
-            if ((length == INDEFINITE_LENGTH && (tag & CONSTRUCTED) != 0) || tag == (CONSTRUCTED | OCTET_STRING)) {
+            if ((length == INDEFINITE_LENGTH && (tag & CONSTRUCTED_BIT) != 0)
+                    || tag == (CONSTRUCTED_BIT | OCTET_STRING)) {
                 throw new CertificateException("the certificate is not DER");
             }
             if (length >= INDEFINITE_LENGTH) {
@@ -117,10 +118,10 @@ final class CertificateShape {
 
     private void checkContent(int tag, int start, int end, int depth, int depthMax) throws CertificateException {
         // In the parameters of algorithms, the JDK also descends into tagged elements that claim to be primitive.
-        boolean isParameter = depthMax == DEPTH_MAX && (tag & CONTEXT_SPECIFIC) != 0;
-        if ((tag & CONSTRUCTED) != 0 || isParameter) {
+        boolean isParameter = depthMax == DEPTH_MAX && (tag & CONTEXT_SPECIFIC_BIT) != 0;
+        if ((tag & CONSTRUCTED_BIT) != 0 || isParameter) {
             checkElements(start, end, depth + 1, depthMax);
-        } else if (tag == OCTET_STRING && depth == EXTENSION_DEPTH && start < end && encoded[start] == SEQUENCE) {
+        } else if (tag == OCTET_STRING && depth == EXTENSION_VALUE_DEPTH && start < end && encoded[start] == SEQUENCE) {
             checkElements(start, end, depth + 1, EXTENSION_DEPTH_MAX);
         }
     }

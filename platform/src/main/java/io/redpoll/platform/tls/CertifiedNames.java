@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// Finds the name of a user in a client's certificate.
 final class CertifiedNames {
     /// The type of alternative names that are URIs (RFC 5280, 4.2.1.6).
-    private static final int URI = 6;
+    private static final int URI_NAME_TYPE = 6;
 
     private CertifiedNames() {}
 
@@ -19,7 +19,7 @@ final class CertifiedNames {
         return switch (kind) {
             case OFF -> null;
             case CN -> commonName(certificate);
-            case URI -> uri(certificate);
+            case URI -> firstUriName(certificate);
         };
     }
 
@@ -36,13 +36,13 @@ final class CertifiedNames {
         }
     }
 
-    private static @Nullable String uri(X509Certificate certificate) {
+    private static @Nullable String firstUriName(X509Certificate certificate) {
         try {
             var names = certificate.getSubjectAlternativeNames();
             return names == null
                     ? null
                     : names.stream()
-                            .filter(name -> name.getFirst().equals(URI))
+                            .filter(name -> name.getFirst().equals(URI_NAME_TYPE))
                             .map(name -> String.valueOf(name.get(1)))
                             .findFirst()
                             .orElse(null);

@@ -31,7 +31,7 @@ final class ChainLimit extends X509ExtendedTrustManager {
         this.validator = validator;
     }
 
-    private static X509Certificate[] limited(X509Certificate[] chain) throws CertificateException {
+    private static X509Certificate[] requireWithinLimits(X509Certificate[] chain) throws CertificateException {
         if (chain.length > CERTIFICATES_MAX) {
             throw new CertificateException("the chain has more than " + CERTIFICATES_MAX + " certificates");
         }
@@ -44,17 +44,17 @@ final class ChainLimit extends X509ExtendedTrustManager {
                     "the chain has more than " + SAME_SUBJECT_MAX + " certificates with the same subject");
         }
         for (var certificate : chain) {
-            requireKnown(certificate.getPublicKey().getAlgorithm());
-            requireKnown(certificate.getSigAlgName());
+            requireKnownAlgorithm(certificate.getPublicKey().getAlgorithm());
+            requireKnownAlgorithm(certificate.getSigAlgName());
             if (certificate.getSigAlgName().equals(PSS) && certificate.getSigAlgParams() != null) {
-                requireKnown(digestOfPss(certificate.getSigAlgParams()));
+                requireKnownAlgorithm(digestOfPss(certificate.getSigAlgParams()));
             }
         }
         return chain;
     }
 
     /// The JDK names an unknown algorithm by its object identifier, and caches all names without a limit.
-    private static void requireKnown(String algorithm) throws CertificateException {
+    private static void requireKnownAlgorithm(String algorithm) throws CertificateException {
         if (algorithm.contains(".")) {
             throw new CertificateException("a certificate of the chain has an unknown algorithm");
         }
@@ -72,32 +72,32 @@ final class ChainLimit extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        validator.checkClientTrusted(limited(chain), type);
+        validator.checkClientTrusted(requireWithinLimits(chain), type);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        validator.checkClientTrusted(limited(chain), type, socket);
+        validator.checkClientTrusted(requireWithinLimits(chain), type, socket);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        validator.checkClientTrusted(limited(chain), type, engine);
+        validator.checkClientTrusted(requireWithinLimits(chain), type, engine);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        validator.checkServerTrusted(limited(chain), type);
+        validator.checkServerTrusted(requireWithinLimits(chain), type);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        validator.checkServerTrusted(limited(chain), type, socket);
+        validator.checkServerTrusted(requireWithinLimits(chain), type, socket);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        validator.checkServerTrusted(limited(chain), type, engine);
+        validator.checkServerTrusted(requireWithinLimits(chain), type, engine);
     }
 
     @Override

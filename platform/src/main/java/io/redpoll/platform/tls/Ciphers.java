@@ -23,68 +23,68 @@ final class Ciphers {
     private static final Map<String, Pattern> GROUPS = new HashMap<>();
 
     static {
-        group(".*", "DEFAULT", "ALL", "HIGH");
-        group(".*_AES_.*", "AES");
-        group(".*_AES_128_.*", "AES128");
-        group(".*_AES_256_.*", "AES256");
-        group(".*_GCM_.*", "AESGCM");
-        group(".*_CHACHA20_.*", "CHACHA20");
-        group("TLS_ECDHE_.*", "ECDHE", "EECDH", "KECDHE", "KEECDH");
-        group("TLS_RSA_.*", "KRSA");
-        group(".*_RSA_.*", "RSA", "ARSA");
-        group(".*_ECDSA_.*", "ECDSA", "AECDSA");
-        group(".*_SHA", "SHA", "SHA1");
-        group(".*_CBC_SHA256", "SHA256");
-        group(".*_CBC_SHA384", "SHA384");
+        defineGroup(".*", "DEFAULT", "ALL", "HIGH");
+        defineGroup(".*_AES_.*", "AES");
+        defineGroup(".*_AES_128_.*", "AES128");
+        defineGroup(".*_AES_256_.*", "AES256");
+        defineGroup(".*_GCM_.*", "AESGCM");
+        defineGroup(".*_CHACHA20_.*", "CHACHA20");
+        defineGroup("TLS_ECDHE_.*", "ECDHE", "EECDH", "KECDHE", "KEECDH");
+        defineGroup("TLS_RSA_.*", "KRSA");
+        defineGroup(".*_RSA_.*", "RSA", "ARSA");
+        defineGroup(".*_ECDSA_.*", "ECDSA", "AECDSA");
+        defineGroup(".*_SHA", "SHA", "SHA1");
+        defineGroup(".*_CBC_SHA256", "SHA256");
+        defineGroup(".*_CBC_SHA384", "SHA384");
         // Groups whose suites are never offered, or do not exist in BoringSSL and the JDK.
-        group("", "ANULL", "ENULL", "NULL", "ADH", "AECDH", "PSK", "SRP", "KRB5", "DSS", "ADSS");
-        group("", "LOW", "MEDIUM", "EXP", "EXPORT", "MD5", "DH", "DHE", "EDH", "KDHE", "KEDH", "SSLV2", "SSLV3");
-        group("", "RC4", "RC2", "DES", "3DES", "IDEA", "SEED", "CAMELLIA", "ARIA");
+        defineGroup("", "ANULL", "ENULL", "NULL", "ADH", "AECDH", "PSK", "SRP", "KRB5", "DSS", "ADSS");
+        defineGroup("", "LOW", "MEDIUM", "EXP", "EXPORT", "MD5", "DH", "DHE", "EDH", "KDHE", "KEDH", "SSLV2", "SSLV3");
+        defineGroup("", "RC4", "RC2", "DES", "3DES", "IDEA", "SEED", "CAMELLIA", "ARIA");
     }
 
     /// Suites that are never offered, because they are broken or have no authentication.
-    private static final Pattern UNUSABLE = Pattern.compile(".*(PSK|anon|NULL|KRB5|DES|RC4|DSS).*");
+    private static final Pattern INSECURE_SUITE_PATTERN = Pattern.compile(".*(PSK|anon|NULL|KRB5|DES|RC4|DSS).*");
 
-    private static final Pattern SUITE = Pattern.compile("[A-Z0-9]++(?:-[A-Z0-9]++)++");
+    private static final Pattern SUITE_NAME_PATTERN = Pattern.compile("[A-Z0-9]++(?:-[A-Z0-9]++)++");
 
     private Ciphers() {}
 
-    private static void group(String suites, String... names) {
+    private static void defineGroup(String suitePattern, String... names) {
         for (var name : names) {
-            GROUPS.put(name, Pattern.compile(suites));
+            GROUPS.put(name, Pattern.compile(suitePattern));
         }
     }
 
     /// The suites of TLS 1.2 and earlier to offer, in order.
     ///
-    /// @param words for instance `DEFAULT:!AES128-SHA`; empty for all
+    /// @param cipherList for instance `DEFAULT:!AES128-SHA`; empty for all
     /// @param available suites by their names in Java
     /// @throws IllegalArgumentException with the word that is not valid
-    static List<String> ofTls12(String words, List<String> available) {
-        var chosen = ofTls12OrNone(words, available);
+    static List<String> selectTls12Suites(String cipherList, List<String> available) {
+        var chosen = selectTls12SuitesOrEmpty(cipherList, available);
         if (chosen.isEmpty()) {
             throw new IllegalArgumentException(
-                    "tls-ciphers: none of these is offered, but " + names(byOpenSslName(available)));
+                    "tls-ciphers: none of these is offered, but " + joinOpenSslNames(indexByOpenSslName(available)));
         }
         return chosen;
     }
 
-    /// Like [#ofTls12], but empty if none of the suites is available.
-    static List<String> ofTls12OrNone(String words, List<String> available) {
-        var all = byOpenSslName(available);
+    /// Like [#selectTls12Suites], but empty if none of the suites is available.
+    static List<String> selectTls12SuitesOrEmpty(String cipherList, List<String> available) {
+        var all = indexByOpenSslName(available);
         var chosen = new ArrayList<String>();
         var banned = new HashSet<String>();
-        for (var word : (words.isBlank() ? "DEFAULT" : words).split("[:, ]+|(?=@)", -1)) {
+        for (var word : (cipherList.isBlank() ? "DEFAULT" : cipherList).split("[:, ]+|(?=@)", -1)) {
             if (word.equals("@STRENGTH")) {
                 chosen.sort(Comparator.comparing(suite -> suite.contains("_128_")));
             } else if (word.startsWith("!")) {
-                banned.addAll(suites(word, word.substring(1), all));
+                banned.addAll(resolveSuites(word, word.substring(1), all));
             } else if (word.startsWith("-")) {
-                chosen.removeAll(suites(word, word.substring(1), all));
+                chosen.removeAll(resolveSuites(word, word.substring(1), all));
             } else if (word.startsWith("+")) {
-                chosen.sort(Comparator.comparing(suites(word, word.substring(1), all)::contains));
+                chosen.sort(Comparator.comparing(resolveSuites(word, word.substring(1), all)::contains));
             } else if (!word.matches("|@SECLEVEL=[0-2]")) {
-                suites(word, word, all).stream()
+                resolveSuites(word, word, all).stream()
                         .filter(suite -> !chosen.contains(suite))
                         .forEachOrdered(chosen::add);
             }
@@ -93,39 +93,39 @@ final class Ciphers {
         return List.copyOf(chosen);
     }
 
-    private static List<String> suites(String word, String operand, Map<String, String> all) {
+    private static List<String> resolveSuites(String word, String operand, Map<String, String> all) {
         var name = Ascii.toUpperCase(operand);
         var suite = all.get(name);
         if (suite != null) {
             return List.of(suite);
         }
-        return SUITE.matcher(name).matches() ? List.of() : members(word, name, all);
+        return SUITE_NAME_PATTERN.matcher(name).matches() ? List.of() : suitesInAllGroups(word, name, all);
     }
 
     /// The suites that belong to all of the groups, whose names are joined by `+`.
-    private static List<String> members(String word, String groups, Map<String, String> all) {
+    private static List<String> suitesInAllGroups(String word, String groups, Map<String, String> all) {
         var suites = new ArrayList<>(all.values());
         for (var name : groups.split("\\+", -1)) {
             var group = GROUPS.get(name);
             if (group == null) {
                 throw new IllegalArgumentException(
-                        "tls-ciphers: '" + word + "' is not supported; there are " + names(all));
+                        "tls-ciphers: '" + word + "' is not supported; there are " + joinOpenSslNames(all));
             }
             suites.removeIf(suite -> !group.matcher(suite).matches());
         }
         return suites;
     }
 
-    private static String names(Map<String, String> all) {
+    private static String joinOpenSslNames(Map<String, String> all) {
         return String.join(":", all.keySet());
     }
 
-    private static Map<String, String> byOpenSslName(List<String> available) {
+    private static Map<String, String> indexByOpenSslName(List<String> available) {
         var all = new LinkedHashMap<String, String>();
         for (var suite : available) {
             if (suite.startsWith("TLS_")
                     && suite.contains("_WITH_")
-                    && !UNUSABLE.matcher(suite).matches()) {
+                    && !INSECURE_SUITE_PATTERN.matcher(suite).matches()) {
                 all.put(openSslName(suite), suite);
             }
         }
@@ -144,19 +144,19 @@ final class Ciphers {
 
     /// The suites of TLS 1.3 to offer, in order.
     ///
-    /// @param words for instance `TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384`; empty for all
+    /// @param cipherList for instance `TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384`; empty for all
     /// @param available suites by their names in Java, which are the same here
     /// @throws IllegalArgumentException with the unknown name
-    static List<String> ofTls13(String words, List<String> available) {
+    static List<String> selectTls13Suites(String cipherList, List<String> available) {
         var all = available.stream()
                 .filter(suite -> suite.startsWith("TLS_") && !suite.contains("_WITH_"))
                 .filter(suite -> !suite.contains("SCSV"))
                 .toList();
-        if (words.isBlank()) {
+        if (cipherList.isBlank()) {
             return all;
         }
         var chosen = new ArrayList<String>();
-        for (var word : words.trim().split("[:, ]+", -1)) {
+        for (var word : cipherList.trim().split("[:, ]+", -1)) {
             if (!all.contains(word)) {
                 throw new IllegalArgumentException(
                         "tls-ciphersuites: unknown name '" + word + "'; there are " + String.join(":", all));

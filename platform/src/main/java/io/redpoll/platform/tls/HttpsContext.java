@@ -18,7 +18,7 @@ public final class HttpsContext {
     /// @throws IOException with the directive and the reason
     public static SslContext of(TlsConfig config) throws IOException {
         try {
-            var server = TlsFiles.identity(config);
+            var server = TlsFiles.readServerIdentity(config);
             var builder = SslContextBuilder.forServer(server.key(), server.chain())
                     .sslProvider(SslProvider.JDK)
                     .sessionCacheSize(SESSIONS_MAX)

@@ -18,17 +18,17 @@ final class PemFile extends PEMParser {
 
     /// The names of the links that `openssl rehash` creates in a directory of certificates. OpenSSL ignores other
     /// files.
-    static final String HASHED_NAMES = "[0-9a-f]{8}\\.[0-9]+";
+    static final String HASHED_NAME_REGEX = "[0-9a-f]{8}\\.[0-9]+";
 
-    private final String kind;
+    private final String labelSuffix;
 
-    /// @param kind the end of the blocks' labels, such as `PRIVATE KEY`
-    PemFile(Path file, String kind) throws IOException {
-        super(new StringReader(text(file)));
-        this.kind = kind;
+    /// @param labelSuffix the end of the blocks' labels, such as `PRIVATE KEY`
+    PemFile(Path file, String labelSuffix) throws IOException {
+        super(new StringReader(readText(file)));
+        this.labelSuffix = labelSuffix;
     }
 
-    private static String text(Path file) throws IOException {
+    private static String readText(Path file) throws IOException {
         long size = Files.size(file);
         if (!Files.isRegularFile(file)) { // a device or a pipe may never end
             throw new IOException("it is not a regular file");
@@ -46,7 +46,7 @@ final class PemFile extends PEMParser {
     public @Nullable PemObject readPemObject() throws IOException {
         try {
             var block = super.readPemObject();
-            while (block != null && !block.getType().endsWith(kind)) {
+            while (block != null && !block.getType().endsWith(labelSuffix)) {
                 block = super.readPemObject();
             }
             return block;

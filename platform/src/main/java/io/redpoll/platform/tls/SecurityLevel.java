@@ -22,19 +22,19 @@ final class SecurityLevel extends PKIXCertPathChecker {
     private static final int RSA_BITS_MIN = 2048;
 
     /// Whether these ciphers ask for level 2.
-    static boolean isRequired(String ciphers) {
+    static boolean isLevel2Required(String ciphers) {
         return ciphers.contains("@SECLEVEL=2");
     }
 
     /// Trusts peers whose certificates were issued by these authorities and meet the level that `ciphers` asks for.
-    static X509ExtendedTrustManager trust(List<X509Certificate> authorities, String ciphers)
+    static X509ExtendedTrustManager createTrustManager(List<X509Certificate> authorities, String ciphers)
             throws GeneralSecurityException {
         var anchors = authorities.stream()
                 .map(authority -> new TrustAnchor(authority, null))
                 .collect(Collectors.toSet());
         var parameters = new PKIXBuilderParameters(anchors, null);
         parameters.setRevocationEnabled(false);
-        if (isRequired(ciphers)) {
+        if (isLevel2Required(ciphers)) {
             parameters.addCertPathChecker(new SecurityLevel());
         }
         var factory = TrustManagerFactory.getInstance("PKIX");
@@ -43,7 +43,7 @@ final class SecurityLevel extends PKIXCertPathChecker {
     }
 
     /// @throws CertPathValidatorException if the certificate is too weak
-    static void require(X509Certificate certificate) throws CertPathValidatorException {
+    static void requireLevel2(X509Certificate certificate) throws CertPathValidatorException {
         var subject = certificate.getSubjectX500Principal();
         boolean isRoot = subject.equals(certificate.getIssuerX500Principal());
         if ((certificate.getPublicKey() instanceof RSAKey key
@@ -57,7 +57,7 @@ final class SecurityLevel extends PKIXCertPathChecker {
     @Override
     public void check(Certificate certificate, Collection<String> unresolvedExtensions)
             throws CertPathValidatorException {
-        require((X509Certificate) certificate);
+        requireLevel2((X509Certificate) certificate);
     }
 
     @Override

@@ -15,43 +15,43 @@ final class SessionTickets {
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private final OpenSslSessionContext sessions;
-    private final long halfTimeNs;
-    private OpenSslSessionTicketKey key = newKey();
-    private long madeNs = System.nanoTime();
+    private final long keyRotationPeriodNs;
+    private OpenSslSessionTicketKey currentKey = newKey();
+    private long keyCreatedAtNs = System.nanoTime();
 
-    /// @param seconds 0 if no session may be resumed
-    SessionTickets(OpenSslSessionContext sessions, int seconds) {
+    /// @param timeoutSeconds 0 if no session may be resumed
+    SessionTickets(OpenSslSessionContext sessions, int timeoutSeconds) {
         this.sessions = sessions;
-        this.halfTimeNs = TimeUnit.SECONDS.toNanos(seconds) / 2;
-        sessions.setSessionCacheEnabled(seconds > 0);
-        sessions.setTicketKeys(key);
+        this.keyRotationPeriodNs = TimeUnit.SECONDS.toNanos(timeoutSeconds) / 2;
+        sessions.setSessionCacheEnabled(timeoutSeconds > 0);
+        sessions.setTicketKeys(currentKey);
     }
 
     /// Called before each handshake, by one thread at a time.
-    void renewIfDue() {
+    void rotateKeyIfDue() {
         long nowNs = System.nanoTime();
-        if (nowNs - madeNs < halfTimeNs) {
+        if (nowNs - keyCreatedAtNs < keyRotationPeriodNs) {
             return;
         }
-        var former = key;
-        boolean isFormerValid = halfTimeNs > 0 && nowNs - madeNs < 2 * halfTimeNs;
-        key = newKey();
-        madeNs = nowNs;
+        var former = currentKey;
+        boolean isFormerValid = keyRotationPeriodNs > 0 && nowNs - keyCreatedAtNs < 2 * keyRotationPeriodNs;
+        currentKey = newKey();
+        keyCreatedAtNs = nowNs;
         if (isFormerValid) {
-            sessions.setTicketKeys(key, former);
+            sessions.setTicketKeys(currentKey, former);
         } else {
-            sessions.setTicketKeys(key);
+            sessions.setTicketKeys(currentKey);
         }
     }
 
     private static OpenSslSessionTicketKey newKey() {
         return new OpenSslSessionTicketKey(
-                random(OpenSslSessionTicketKey.NAME_SIZE),
-                random(OpenSslSessionTicketKey.HMAC_KEY_SIZE),
-                random(OpenSslSessionTicketKey.AES_KEY_SIZE));
+                randomBytes(OpenSslSessionTicketKey.NAME_SIZE),
+                randomBytes(OpenSslSessionTicketKey.HMAC_KEY_SIZE),
+                randomBytes(OpenSslSessionTicketKey.AES_KEY_SIZE));
     }
 
-    private static byte[] random(int length) {
+    private static byte[] randomBytes(int length) {
         var bytes = new byte[length];
         RANDOM.nextBytes(bytes);
         return bytes;

@@ -15,18 +15,18 @@ import java.util.List;
 /// @param authorityFile `tls-ca-cert-file`: the certificate authorities (CAs) that are trusted for client
 ///     certificates
 /// @param authorityDirectory `tls-ca-cert-dir`: a directory of such CAs, one per file, named by `openssl rehash`
-/// @param clients `tls-auth-clients`: whether clients must present a certificate
-/// @param clientName `tls-auth-clients-user`: which field of a client's certificate contains its user name
+/// @param clientAuth `tls-auth-clients`: whether clients must present a certificate
+/// @param userNameSource `tls-auth-clients-user`: which field of a client's certificate contains its user name
 /// @param protocols `tls-protocols`: the TLS versions, such as `TLSv1.3`
 /// @param ciphers `tls-ciphers`: the ciphers for TLS 1.2 and earlier, in OpenSSL's syntax; empty for the default
 /// @param cipherSuites `tls-ciphersuites`: the cipher suites for TLS 1.3, separated by colons; empty for the
 ///     default
-/// @param prefersOwnCiphers `tls-prefer-server-ciphers`: whether the server's order of preference counts, not the
+/// @param prefersServerCiphers `tls-prefer-server-ciphers`: whether the server's order of preference counts, not the
 ///     client's
 /// @param cachesSessions `tls-session-caching`: whether a client that reconnects may shorten the handshake
 /// @param sessionsMax `tls-session-cache-size`; 0 is unlimited
-/// @param sessionSeconds `tls-session-cache-timeout`
-/// @param isBetweenServers `tls-replication` or `tls-cluster`: whether servers also use mutual TLS with each other
+/// @param sessionTimeoutSeconds `tls-session-cache-timeout`
+/// @param isUsedBetweenServers `tls-replication` or `tls-cluster`: whether servers also use mutual TLS with each other
 public record TlsConfig(
         int port,
         String certificateFile,
@@ -37,16 +37,16 @@ public record TlsConfig(
         String clientKeyPassword,
         String authorityFile,
         String authorityDirectory,
-        Clients clients,
-        ClientName clientName,
+        Clients clientAuth,
+        ClientName userNameSource,
         List<String> protocols,
         String ciphers,
         String cipherSuites,
-        boolean prefersOwnCiphers,
+        boolean prefersServerCiphers,
         boolean cachesSessions,
         int sessionsMax,
-        int sessionSeconds,
-        boolean isBetweenServers) {
+        int sessionTimeoutSeconds,
+        boolean isUsedBetweenServers) {
     /// Whether clients must present a certificate.
     public enum Clients {
         NO,
@@ -70,7 +70,7 @@ public record TlsConfig(
 
     /// Whether certificates are needed.
     public boolean isEnabled() {
-        return port != 0 || isBetweenServers;
+        return port != 0 || isUsedBetweenServers;
     }
 
     /// Omits the password.

@@ -26,54 +26,54 @@ import org.jspecify.annotations.Nullable;
 /// of its files changes; existing connections keep their certificate. Safe for any thread.
 public final class TlsContext implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(TlsContext.class.getName());
-    private static final long FILES_PERIOD_MS = 1_000;
-    private static final long HANDSHAKE_MS_MAX = 10_000;
+    private static final long FILE_CHECK_PERIOD_MS = 1_000;
+    private static final long HANDSHAKE_TIMEOUT_MS = 10_000;
 
     /// The size of the pieces of a reply, each of which is encrypted into one buffer.
-    private static final int ENCRYPTED_TOGETHER_BYTES = 128 * 1024;
+    private static final int WRAP_DATA_BYTES = 128 * 1024;
 
-    /// @param files the [state][TlsFiles#state(TlsConfig)] of the files when they were read
-    /// @param ssl for clients
+    /// @param filesFingerprint the [state][TlsFiles#fingerprintFiles(TlsConfig)] of the files when they were read
+    /// @param serverContext for clients
     /// @param tickets null if the JDK manages the sessions
-    /// @param toServers null if connections to other servers do not use TLS
+    /// @param outgoingContext null if connections to other servers do not use TLS
     private record Context(
             TlsConfig config,
-            String files,
+            String filesFingerprint,
             PeerCertificates certificates,
-            SslContext ssl,
+            SslContext serverContext,
             @Nullable SessionTickets tickets,
-            @Nullable JdkSslContext toServers) {}
+            @Nullable JdkSslContext outgoingContext) {}
 
     /// Held while [#current] is used or replaced, but never while files are read.
-    private final Object use = new Object();
+    private final Object currentLock = new Object();
 
     private @Nullable Context current;
 
     /// The state before the last CONFIG SET, kept so that it can be restored even if its files have been deleted.
-    private @Nullable Context former;
+    private @Nullable Context previousContext;
 
     /// Whether the last change has turned TLS off. Its undo must not fail either.
-    private boolean isOff;
+    private boolean isTurnedOff;
 
-    private @Nullable Thread watch;
+    private @Nullable Thread fileWatcher;
 
     /// Changes the settings for new connections.
     ///
     /// @throws TlsException if they or their files are not valid; then nothing has changed
     public synchronized void configure(TlsConfig config) throws TlsException {
         if (!config.isEnabled()) {
-            isOff = true;
+            isTurnedOff = true;
             return;
         }
-        var before = former;
+        var before = previousContext;
         Context next;
         try {
             requireMemory();
-            next = read(config);
+            next = loadContext(config);
         } catch (TlsException e) {
             var last = current;
-            if (isOff && last != null && last.config().equals(config)) {
-                isOff = false;
+            if (isTurnedOff && last != null && last.config().equals(config)) {
+                isTurnedOff = false;
                 return;
             }
             if (before == null || !before.config().equals(config)) {
@@ -83,20 +83,20 @@ public final class TlsContext implements AutoCloseable {
             next = before;
         }
         if (before != null && !before.equals(next)) {
-            TlsFiles.release(before.ssl());
+            TlsFiles.release(before.serverContext());
         }
-        isOff = false;
-        former = current;
-        use(next);
-        if (watch == null) {
-            watch = Thread.ofVirtual().name("tls-files").start(this::watchFiles);
+        isTurnedOff = false;
+        previousContext = current;
+        setCurrent(next);
+        if (fileWatcher == null) {
+            fileWatcher = Thread.ofVirtual().name("tls-files").start(this::watchFiles);
         }
     }
 
     /// Checks that settings and their files work together, without applying them.
-    public synchronized void check(TlsConfig next) throws TlsException {
+    public synchronized void validate(TlsConfig next) throws TlsException {
         if (next.isEnabled() && (current == null || !current.config().equals(next))) {
-            TlsFiles.release(TlsFiles.serving(next, TlsFiles.read(next)));
+            TlsFiles.release(TlsFiles.createServerContext(next, TlsFiles.readPeerCertificates(next)));
         }
     }
 
@@ -107,19 +107,19 @@ public final class TlsContext implements AutoCloseable {
         }
     }
 
-    private static Context read(TlsConfig config) throws TlsException {
-        var files = TlsFiles.state(config);
-        var certificates = TlsFiles.read(config);
-        var ssl = TlsFiles.serving(config, certificates);
+    private static Context loadContext(TlsConfig config) throws TlsException {
+        var files = TlsFiles.fingerprintFiles(config);
+        var certificates = TlsFiles.readPeerCertificates(config);
+        var ssl = TlsFiles.createServerContext(config, certificates);
         var tickets = ssl.sessionContext() instanceof OpenSslSessionContext sessions
-                ? new SessionTickets(sessions, config.cachesSessions() ? config.sessionSeconds() : 0)
+                ? new SessionTickets(sessions, config.cachesSessions() ? config.sessionTimeoutSeconds() : 0)
                 : null;
-        var toServers = config.isBetweenServers() ? TlsFiles.connecting(config, certificates) : null;
-        logUse(certificates.server().chain().getFirst(), config.certificateFile());
+        var toServers = config.isUsedBetweenServers() ? TlsFiles.createOutgoingContext(config, certificates) : null;
+        logLoadedCertificate(certificates.server().chain().getFirst(), config.certificateFile());
         return new Context(config, files, certificates, ssl, tickets, toServers);
     }
 
-    private static void logUse(X509Certificate certificate, String file) {
+    private static void logLoadedCertificate(X509Certificate certificate, String file) {
         LOG.log(
                 isExpired(certificate) ? Level.WARNING : Level.INFO,
                 "TLS certificate of {0}, valid until {1}, read from {2}",
@@ -141,8 +141,8 @@ public final class TlsContext implements AutoCloseable {
         }
     }
 
-    private void use(@Nullable Context next) {
-        synchronized (use) {
+    private void setCurrent(@Nullable Context next) {
+        synchronized (currentLock) {
             current = next;
         }
     }
@@ -150,8 +150,8 @@ public final class TlsContext implements AutoCloseable {
     private void watchFiles() {
         try {
             while (true) {
-                TimeUnit.MILLISECONDS.sleep(FILES_PERIOD_MS);
-                readAgainIfChanged();
+                TimeUnit.MILLISECONDS.sleep(FILE_CHECK_PERIOD_MS);
+                reloadIfFilesChanged();
             }
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
@@ -160,27 +160,27 @@ public final class TlsContext implements AutoCloseable {
 
     /// Reads the files again if they have changed. A certificate and its key are rarely replaced at the same moment, so
     /// the old ones are used until the new ones match.
-    private synchronized void readAgainIfChanged() {
+    private synchronized void reloadIfFilesChanged() {
         var before = current;
         if (before == null) {
             return;
         }
-        var files = TlsFiles.state(before.config());
-        if (files.equals(before.files())) {
+        var files = TlsFiles.fingerprintFiles(before.config());
+        if (files.equals(before.filesFingerprint())) {
             return;
         }
         try {
-            use(read(before.config()));
-            TlsFiles.release(before.ssl());
+            setCurrent(loadContext(before.config()));
+            TlsFiles.release(before.serverContext());
         } catch (TlsException e) {
             LOG.log(Level.WARNING, "Keeping the former TLS certificate: {0}", e.getMessage());
-            use(new Context(
+            setCurrent(new Context(
                     before.config(),
                     files, // as they were before the attempt: the key may have arrived since
                     before.certificates(),
-                    before.ssl(),
+                    before.serverContext(),
                     before.tickets(),
-                    before.toServers()));
+                    before.outgoingContext()));
         }
     }
 
@@ -188,25 +188,25 @@ public final class TlsContext implements AutoCloseable {
     ///
     /// @throws IllegalStateException if TLS was never configured
     public SslHandler newHandler(ByteBufAllocator allocator) {
-        synchronized (use) {
-            var context = context();
+        synchronized (currentLock) {
+            var context = requireCurrent();
             if (context.tickets() != null) {
-                context.tickets().renewIfDue();
+                context.tickets().rotateKeyIfDue();
             }
-            var handler = context.ssl() instanceof JdkSslContext jdk
+            var handler = context.serverContext() instanceof JdkSslContext jdk
                     ? new JdkSslHandler(jdk.newEngine(allocator))
-                    : keepingLittle(context.ssl().newHandler(allocator));
-            handler.setHandshakeTimeoutMillis(HANDSHAKE_MS_MAX);
-            handler.setWrapDataSize(ENCRYPTED_TOGETHER_BYTES);
+                    : withCopyingCumulator(context.serverContext().newHandler(allocator));
+            handler.setHandshakeTimeoutMillis(HANDSHAKE_TIMEOUT_MS);
+            handler.setWrapDataSize(WRAP_DATA_BYTES);
             var parameters = handler.engine().getSSLParameters();
-            parameters.setUseCipherSuitesOrder(context.config().prefersOwnCiphers());
+            parameters.setUseCipherSuitesOrder(context.config().prefersServerCiphers());
             handler.engine().setSSLParameters(parameters);
             return handler;
         }
     }
 
-    private Context context() {
-        synchronized (use) {
+    private Context requireCurrent() {
+        synchronized (currentLock) {
             var context = current;
             if (context == null) {
                 throw new IllegalStateException("TLS is not configured");
@@ -219,12 +219,12 @@ public final class TlsContext implements AutoCloseable {
     ///
     /// @throws IllegalStateException if TLS was never configured
     public PeerCertificates certificates() {
-        return context().certificates();
+        return requireCurrent().certificates();
     }
 
     /// The current certificates; null without TLS.
-    public @Nullable PeerCertificates certificatesIfAny() {
-        synchronized (use) {
+    public @Nullable PeerCertificates certificatesOrNull() {
+        synchronized (currentLock) {
             return current == null ? null : current.certificates();
         }
     }
@@ -232,33 +232,34 @@ public final class TlsContext implements AutoCloseable {
     /// The TLS settings for connections to the clients' ports of other servers.
     ///
     /// @return null if these connections do not use TLS
-    public @Nullable JdkSslContext toServers() {
-        synchronized (use) {
-            return current == null ? null : current.toServers();
+    public @Nullable JdkSslContext outgoingContext() {
+        synchronized (currentLock) {
+            return current == null ? null : current.outgoingContext();
         }
     }
 
     /// Encrypts a connection to the clients' port of another server, if TLS is used between servers.
     ///
     /// @param connected the plain socket, with a timeout for the handshake; closing the result closes it, too
-    public OutgoingSocket.Streams toServer(OutgoingSocket connected, String host, int port) throws IOException {
-        var context = toServers();
-        return context == null ? connected.plain() : connected.encrypt(context, host, port);
+    public OutgoingSocket.Streams encryptIfConfigured(OutgoingSocket connected, String host, int port)
+            throws IOException {
+        var context = outgoingContext();
+        return context == null ? connected.plainStreams() : connected.startTls(context, host, port);
     }
 
     /// The user name in a client's certificate; null if the certificate has none, or if user names are not taken from
     /// certificates.
     public @Nullable String userOf(SSLSession session) {
         Context context;
-        synchronized (use) {
+        synchronized (currentLock) {
             context = current;
         }
         try {
             return context == null
-                            || context.config().clientName() == ClientName.OFF
+                            || context.config().userNameSource() == ClientName.OFF
                             || !(session.getPeerCertificates()[0] instanceof X509Certificate certificate)
                     ? null
-                    : CertifiedNames.of(certificate, context.config().clientName());
+                    : CertifiedNames.of(certificate, context.config().userNameSource());
         } catch (SSLPeerUnverifiedException withoutCertificate) {
             return null;
         }
@@ -267,7 +268,7 @@ public final class TlsContext implements AutoCloseable {
     /// Makes a handler with BoringSSL copy the incomplete records of the handshake. Otherwise each client that has sent
     /// half a record would keep the event loop's read buffer of 64 KiB. Later, the engine consumes all bytes until
     /// it is closed. The handler then drops them.
-    private static SslHandler keepingLittle(SslHandler handler) {
+    private static SslHandler withCopyingCumulator(SslHandler handler) {
         var engine = handler.engine();
         var handshake = handler.handshakeFuture();
         handler.setCumulator((allocator, kept, received) -> {
@@ -288,15 +289,15 @@ public final class TlsContext implements AutoCloseable {
 
     @Override
     public synchronized void close() {
-        if (watch != null) {
-            watch.interrupt();
+        if (fileWatcher != null) {
+            fileWatcher.interrupt();
         }
-        for (var context : new Context[] {current, former}) {
+        for (var context : new Context[] {current, previousContext}) {
             if (context != null) {
-                TlsFiles.release(context.ssl());
+                TlsFiles.release(context.serverContext());
             }
         }
-        use(null);
-        former = null;
+        setCurrent(null);
+        previousContext = null;
     }
 }

@@ -60,11 +60,11 @@ final class TlsFiles {
     private TlsFiles() {}
 
     /// @throws TlsException with the directive and the reason
-    static PeerCertificates read(TlsConfig config) throws TlsException {
-        var authorities = authorities(config);
-        var server = identity(config, authorities);
-        var client = config.clientCertificateFile().isEmpty() ? server : clientIdentity(config, authorities);
-        if (authorities.isEmpty() && (config.isBetweenServers() || config.clients() != TlsConfig.Clients.NO)) {
+    static PeerCertificates readPeerCertificates(TlsConfig config) throws TlsException {
+        var authorities = readAuthorities(config);
+        var server = readServerIdentity(config, authorities);
+        var client = config.clientCertificateFile().isEmpty() ? server : readClientIdentity(config, authorities);
+        if (authorities.isEmpty() && (config.isUsedBetweenServers() || config.clientAuth() != TlsConfig.Clients.NO)) {
             throw new TlsException("Either tls-ca-cert-file or tls-ca-cert-dir must be specified when tls-cluster,"
                     + " tls-replication or tls-auth-clients are enabled!");
         }
@@ -74,11 +74,11 @@ final class TlsFiles {
     /// The certificate and key that the server presents to clients.
     ///
     /// @throws TlsException with the directive and the reason
-    static PeerCertificates.Identity identity(TlsConfig config) throws TlsException {
-        return identity(config, authorities(config));
+    static PeerCertificates.Identity readServerIdentity(TlsConfig config) throws TlsException {
+        return readServerIdentity(config, readAuthorities(config));
     }
 
-    private static PeerCertificates.Identity identity(TlsConfig config, List<X509Certificate> authorities)
+    private static PeerCertificates.Identity readServerIdentity(TlsConfig config, List<X509Certificate> authorities)
             throws TlsException {
         if (config.certificateFile().isEmpty()) {
             throw new TlsException("No tls-cert-file configured!");
@@ -86,15 +86,15 @@ final class TlsFiles {
         if (config.keyFile().isEmpty()) {
             throw new TlsException("No tls-key-file configured!");
         }
-        return identity("tls", config.certificateFile(), config.keyFile(), config.keyPassword(), authorities);
+        return readIdentity("tls", config.certificateFile(), config.keyFile(), config.keyPassword(), authorities);
     }
 
-    private static PeerCertificates.Identity clientIdentity(TlsConfig config, List<X509Certificate> authorities)
+    private static PeerCertificates.Identity readClientIdentity(TlsConfig config, List<X509Certificate> authorities)
             throws TlsException {
         if (config.clientKeyFile().isEmpty()) {
             throw new TlsException("No tls-client-key-file configured!");
         }
-        return identity(
+        return readIdentity(
                 "tls-client",
                 config.clientCertificateFile(),
                 config.clientKeyFile(),
@@ -103,15 +103,15 @@ final class TlsFiles {
     }
 
     /// @param prefix the part of the directive names before `-cert-file` and `-key-file`
-    private static PeerCertificates.Identity identity(
+    private static PeerCertificates.Identity readIdentity(
             String prefix, String certificateFile, String keyFile, String password, List<X509Certificate> authorities)
             throws TlsException {
-        var chain = read(prefix + "-cert-file", certificateFile, TlsFiles::certificates);
-        var key = read(prefix + "-key-file", keyFile, file -> PrivateKeys.read(file, password));
-        if (!belongTogether(prefix + "-key-file", key, chain.getFirst().getPublicKey())) {
+        var chain = readFile(prefix + "-cert-file", certificateFile, TlsFiles::readCertificates);
+        var key = readFile(prefix + "-key-file", keyFile, file -> PrivateKeys.read(file, password));
+        if (!isKeyPair(prefix + "-key-file", key, chain.getFirst().getPublicKey())) {
             throw new TlsException(prefix + "-key-file is not the key of the certificate in " + prefix + "-cert-file");
         }
-        return new PeerCertificates.Identity(key, CertificateChains.complete(chain, authorities));
+        return new PeerCertificates.Identity(key, CertificateChains.buildChain(chain, authorities));
     }
 
     /// Parses a file.
@@ -120,7 +120,7 @@ final class TlsFiles {
         T read(Path file) throws IOException, GeneralSecurityException;
     }
 
-    private static <T> T read(String directive, String path, Reader<T> reader) throws TlsException {
+    private static <T> T readFile(String directive, String path, Reader<T> reader) throws TlsException {
         try {
             return reader.read(Path.of(path));
         } catch (NoSuchFileException e) {
@@ -131,7 +131,7 @@ final class TlsFiles {
     }
 
     /// All certificates of a file, in its order; at least one.
-    private static List<X509Certificate> certificates(Path file) throws IOException, GeneralSecurityException {
+    private static List<X509Certificate> readCertificates(Path file) throws IOException, GeneralSecurityException {
         var certificates = new ArrayList<X509Certificate>();
         try (var pem = new PemFile(file, "CERTIFICATE")) {
             for (var block = pem.readPemObject(); block != null; block = pem.readPemObject()) {
@@ -144,22 +144,23 @@ final class TlsFiles {
         return certificates;
     }
 
-    private static List<X509Certificate> authorities(TlsConfig config) throws TlsException {
+    private static List<X509Certificate> readAuthorities(TlsConfig config) throws TlsException {
         var authorities = new ArrayList<X509Certificate>();
         if (!config.authorityFile().isEmpty()) {
-            authorities.addAll(read("tls-ca-cert-file", config.authorityFile(), TlsFiles::certificates));
+            authorities.addAll(readFile("tls-ca-cert-file", config.authorityFile(), TlsFiles::readCertificates));
         }
         if (!config.authorityDirectory().isEmpty()) {
-            authorities.addAll(read("tls-ca-cert-dir", config.authorityDirectory(), TlsFiles::hashedCertificates));
+            authorities.addAll(
+                    readFile("tls-ca-cert-dir", config.authorityDirectory(), TlsFiles::readHashedCertificates));
         }
         return authorities;
     }
 
-    private static List<X509Certificate> hashedCertificates(Path directory)
+    private static List<X509Certificate> readHashedCertificates(Path directory)
             throws IOException, GeneralSecurityException {
         var certificates = new ArrayList<X509Certificate>();
-        for (var file : hashedFiles(directory)) {
-            certificates.addAll(certificates(file));
+        for (var file : listHashedFiles(directory)) {
+            certificates.addAll(readCertificates(file));
         }
         if (certificates.isEmpty()) {
             throw new CertificateException("no certificate is named by its hash; run openssl rehash");
@@ -167,9 +168,9 @@ final class TlsFiles {
         return certificates;
     }
 
-    private static List<Path> hashedFiles(Path directory) throws IOException {
+    private static List<Path> listHashedFiles(Path directory) throws IOException {
         try (var files = Files.list(directory)) {
-            return files.filter(file -> file.getFileName().toString().matches(PemFile.HASHED_NAMES))
+            return files.filter(file -> file.getFileName().toString().matches(PemFile.HASHED_NAME_REGEX))
                     .sorted()
                     .toList();
         }
@@ -178,7 +179,7 @@ final class TlsFiles {
     /// Whether a signature by the private key is valid for the public key.
     ///
     /// @throws TlsException if the key cannot sign
-    private static boolean belongTogether(String directive, PrivateKey key, PublicKey publicKey) throws TlsException {
+    private static boolean isKeyPair(String directive, PrivateKey key, PublicKey publicKey) throws TlsException {
         var message = new byte[32];
         new SecureRandom().nextBytes(message);
         Signature algorithm;
@@ -217,20 +218,21 @@ final class TlsFiles {
     /// The context for connections from clients.
     ///
     /// @throws TlsException with the directive and the reason
-    static SslContext serving(TlsConfig config, PeerCertificates certificates) throws TlsException {
+    static SslContext createServerContext(TlsConfig config, PeerCertificates certificates) throws TlsException {
         var server = certificates.server();
-        boolean isNative = OpenSsl.isAvailable() && config.cipherSuites().isBlank() && suitsBoringSsl(certificates);
+        boolean isNative =
+                OpenSsl.isAvailable() && config.cipherSuites().isBlank() && areKeysSupportedByBoringSsl(certificates);
         try {
             var available = isNative ? List.copyOf(OpenSsl.availableJavaCipherSuites()) : List.of(suitesOfJdk());
-            var suites = new ArrayList<>(Ciphers.ofTls13(config.cipherSuites(), available));
-            suites.addAll(Ciphers.ofTls12(config.ciphers(), available));
+            var suites = new ArrayList<>(Ciphers.selectTls13Suites(config.cipherSuites(), available));
+            suites.addAll(Ciphers.selectTls12Suites(config.ciphers(), available));
             UnaryOperator<SslContextBuilder> common =
                     side -> side.sslProvider(isNative ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK)
                             .protocols(config.protocols())
                             .ciphers(suites, IdentityCipherSuiteFilter.INSTANCE);
-            if (SecurityLevel.isRequired(config.ciphers())) {
+            if (SecurityLevel.isLevel2Required(config.ciphers())) {
                 for (var certificate : server.chain()) {
-                    SecurityLevel.require(certificate);
+                    SecurityLevel.requireLevel2(certificate);
                 }
             }
             var builder = common.apply(SslContextBuilder.forServer(server.key(), server.chain()));
@@ -239,11 +241,11 @@ final class TlsFiles {
             }
             long sessionsMax = config.sessionsMax() == 0 ? Integer.MAX_VALUE : config.sessionsMax();
             builder.sessionCacheSize(Math.min(sessionsMax, CACHED_SESSIONS_MAX))
-                    .sessionTimeout(isNative || config.cachesSessions() ? config.sessionSeconds() : 1)
+                    .sessionTimeout(isNative || config.cachesSessions() ? config.sessionTimeoutSeconds() : 1)
                     .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, CHAIN_BYTES_MAX)
-                    .clientAuth(clientAuth(config.clients()));
+                    .clientAuth(clientAuth(config.clientAuth()));
             if (!certificates.authorities().isEmpty()) {
-                builder.trustManager(SecurityLevel.trust(certificates.authorities(), config.ciphers()));
+                builder.trustManager(SecurityLevel.createTrustManager(certificates.authorities(), config.ciphers()));
             }
             return builder.build();
         } catch (IllegalArgumentException | SSLException | GeneralSecurityException e) {
@@ -253,7 +255,7 @@ final class TlsFiles {
 
     /// Whether all known keys are of a kind that BoringSSL negotiates. The clients' keys are not known, but are usually
     /// of the same kind as their authority's.
-    private static boolean suitsBoringSsl(PeerCertificates certificates) {
+    private static boolean areKeysSupportedByBoringSsl(PeerCertificates certificates) {
         return Stream.of(certificates.server().chain(), certificates.client().chain(), certificates.authorities())
                 .flatMap(List::stream)
                 .map(X509Certificate::getPublicKey)
@@ -277,16 +279,16 @@ final class TlsFiles {
     /// The context for outgoing connections to the client ports of other servers. As in Redis, the host names in
     /// their certificates are not checked. The context uses the JDK's TLS, because it is also needed for the JDK's
     /// sockets.
-    static JdkSslContext connecting(TlsConfig config, PeerCertificates certificates) throws TlsException {
+    static JdkSslContext createOutgoingContext(TlsConfig config, PeerCertificates certificates) throws TlsException {
         var client = certificates.client();
         try {
             var available = List.of(suitesOfJdk());
-            var suites = new ArrayList<>(Ciphers.ofTls13(config.cipherSuites(), available));
+            var suites = new ArrayList<>(Ciphers.selectTls13Suites(config.cipherSuites(), available));
             // TLS 1.3 still works if only BoringSSL has the older suites.
-            suites.addAll(Ciphers.ofTls12OrNone(config.ciphers(), available));
+            suites.addAll(Ciphers.selectTls12SuitesOrEmpty(config.ciphers(), available));
             return (JdkSslContext) SslContextBuilder.forClient()
                     .keyManager(new SingleKeyManager(client.key(), client.chain()))
-                    .trustManager(SecurityLevel.trust(certificates.authorities(), config.ciphers()))
+                    .trustManager(SecurityLevel.createTrustManager(certificates.authorities(), config.ciphers()))
                     .sslProvider(SslProvider.JDK)
                     .protocols(config.protocols())
                     .ciphers(suites, IdentityCipherSuiteFilter.INSTANCE)
@@ -311,7 +313,7 @@ final class TlsFiles {
     }
 
     /// The names, sizes, times and inodes of all files, to find out whether one has changed.
-    static String state(TlsConfig config) {
+    static String fingerprintFiles(TlsConfig config) {
         var state = new StringBuilder();
         for (var path : List.of(
                 config.certificateFile(),
@@ -319,11 +321,12 @@ final class TlsFiles {
                 config.clientCertificateFile(),
                 config.clientKeyFile(),
                 config.authorityFile())) {
-            append(state, path);
+            appendFileFingerprint(state, path);
         }
         if (!config.authorityDirectory().isEmpty()) {
             try {
-                hashedFiles(Path.of(config.authorityDirectory())).forEach(file -> append(state, file.toString()));
+                listHashedFiles(Path.of(config.authorityDirectory()))
+                        .forEach(file -> appendFileFingerprint(state, file.toString()));
             } catch (IOException e) {
                 state.append(e.getMessage());
             }
@@ -331,7 +334,7 @@ final class TlsFiles {
         return state.toString();
     }
 
-    private static void append(StringBuilder state, String path) {
+    private static void appendFileFingerprint(StringBuilder state, String path) {
         if (!path.isEmpty()) {
             state.append(path).append(' ');
             try {

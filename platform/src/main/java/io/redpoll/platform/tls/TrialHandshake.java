@@ -28,13 +28,13 @@ final class TrialHandshake {
         client.trustManager(InsecureTrustManagerFactory.INSTANCE).endpointIdentificationAlgorithm("");
         var resources = new ArrayList<Object>();
         try {
-            exchange(engine(server, resources), engine(client, resources));
+            exchangeMessages(startEngine(server, resources), startEngine(client, resources));
         } finally {
             resources.reversed().forEach(ReferenceCountUtil::release);
         }
     }
 
-    private static SSLEngine engine(SslContextBuilder builder, List<Object> resources) throws SSLException {
+    private static SSLEngine startEngine(SslContextBuilder builder, List<Object> resources) throws SSLException {
         var context = builder.build();
         resources.add(context);
         var engine = context.newEngine(ByteBufAllocator.DEFAULT);
@@ -43,13 +43,13 @@ final class TrialHandshake {
         return engine;
     }
 
-    private static void exchange(SSLEngine server, SSLEngine client) throws SSLException {
+    private static void exchangeMessages(SSLEngine server, SSLEngine client) throws SSLException {
         var toServer = ByteBuffer.allocate(BUFFER_BYTES);
         var toClient = ByteBuffer.allocate(BUFFER_BYTES);
         var plain = ByteBuffer.allocate(BUFFER_BYTES);
         for (int i = 0; i < STEPS_MAX; i++) {
-            step(client, toClient, toServer, plain);
-            step(server, toServer, toClient, plain);
+            advanceHandshake(client, toClient, toServer, plain);
+            advanceHandshake(server, toServer, toClient, plain);
             if (server.isOutboundDone() || client.isOutboundDone()) {
                 break;
             }
@@ -61,7 +61,8 @@ final class TrialHandshake {
         throw new SSLException("the handshake does not end");
     }
 
-    private static void step(SSLEngine engine, ByteBuffer in, ByteBuffer out, ByteBuffer plain) throws SSLException {
+    private static void advanceHandshake(SSLEngine engine, ByteBuffer in, ByteBuffer out, ByteBuffer plain)
+            throws SSLException {
         switch (engine.getHandshakeStatus()) {
             case NEED_TASK -> engine.getDelegatedTask().run();
             case NEED_WRAP -> engine.wrap(ByteBuffer.allocate(0), out);

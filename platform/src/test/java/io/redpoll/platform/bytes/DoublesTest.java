@@ -120,7 +120,7 @@ class DoublesTest {
         "+infinity, Infinity",
         "0e-500, 0"
     })
-    void readsAsStrtodDoes(String text, double expected) {
+    void parsingMatchesStrtod(String text, double expected) {
         assertEquals(expected, parse(text));
     }
 

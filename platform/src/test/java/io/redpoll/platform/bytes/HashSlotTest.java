@@ -38,7 +38,7 @@ class HashSlotTest {
 
     @Test
     void tableDrivenCrcMatchesBitwiseCrc() {
-        Chance.tries(1000, chance -> {
+        Chance.runRounds(1000, chance -> {
             byte[] bytes = chance.bytes(0, 70);
             assertEquals(bitwise(bytes), sliced(bytes));
         });
@@ -49,7 +49,7 @@ class HashSlotTest {
     @CsvSource(
             delimiter = ' ',
             value = {"foo 12182", "bar 5061", "hello 866", "somekey 11058", "foo{hash_tag} 2515", "bar{hash_tag} 2515"})
-    void publishedExamplesHold(String key, int slot) {
+    void slotsMatchThePublishedExamples(String key, int slot) {
         assertEquals(slot, slot(key));
     }
 

@@ -18,7 +18,7 @@ class KeyHashTest {
 
     @Test
     void hashDoesNotDependOnTheAddress() {
-        Chance.tries(1000, chance -> {
+        Chance.runRounds(1000, chance -> {
             byte[] bytes = chance.bytes(0, 100);
             int shift = chance.upTo(9);
             var room = Slice.of(new byte[bytes.length + 30]);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class MemoryTest {
     @Test
     void aCopyIsEqualAndTouchesNothingElse() {
-        Chance.tries(1000, chance -> copies(chance.bytes(0, 200), chance.upTo(9)));
+        Chance.runRounds(1000, chance -> copies(chance.bytes(0, 200), chance.upTo(9)));
     }
 
     private static void copies(byte[] bytes, int shift) {
@@ -25,7 +25,7 @@ class MemoryTest {
 
     @Test
     void anOverlappingMoveKeepsTheBytes() {
-        Chance.tries(1000, chance -> moves(chance.bytes(0, 200), chance.upTo(20), chance.upTo(20)));
+        Chance.runRounds(1000, chance -> moves(chance.bytes(0, 200), chance.upTo(20), chance.upTo(20)));
     }
 
     private static void moves(byte[] bytes, int from, int to) {
@@ -38,17 +38,17 @@ class MemoryTest {
     }
 
     @Test
-    void bytesAreEqualAndOrderedAsInArrays() {
-        Chance.tries(1000, chance -> compares(chance.bytes(0, 40), chance.bytes(0, 40)));
+    void equalityAndOrderMatchJavaArrays() {
+        Chance.runRounds(1000, chance -> compares(chance.bytes(0, 40), chance.bytes(0, 40)));
     }
 
     @Test
     void singleByteDifferencesCompareAsInArrays() {
-        Chance.tries(1000, chance -> {
+        Chance.runRounds(1000, chance -> {
             byte[] one = chance.bytes(1, 40);
             int place = chance.upTo(one.length - 1);
             byte[] other = one.clone();
-            other[place] = (byte) chance.number();
+            other[place] = (byte) chance.anyLong();
             compares(one, other);
             compares(one, Arrays.copyOf(one, place));
         });
@@ -65,7 +65,7 @@ class MemoryTest {
 
     @Test
     void numbersAreLittleEndian() {
-        Chance.tries(1000, chance -> putsAndGets(chance.number(), chance.upTo(7)));
+        Chance.runRounds(1000, chance -> putsAndGets(chance.anyLong(), chance.upTo(7)));
     }
 
     private static void putsAndGets(long value, int shift) {

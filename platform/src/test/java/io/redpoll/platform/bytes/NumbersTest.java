@@ -36,7 +36,7 @@ class NumbersTest {
 
     @Test
     void everyLongIsWrittenAndReadAsJavaDoes() {
-        Chance.tries(1000, chance -> agreesWithLong(chance.number()));
+        Chance.runRounds(1000, chance -> agreesWithLong(chance.anyLong()));
     }
 
     @Test
@@ -92,7 +92,7 @@ class NumbersTest {
     /// A text counts as a number exactly if Java parses it and writes the same text for the result.
     @Test
     void randomTextIsValidatedAsInJava() {
-        Chance.tries(5000, chance -> isJudgedAsJavaWould(chance.text("-+ a0123456789", 21)));
+        Chance.runRounds(5000, chance -> isJudgedAsJavaWould(chance.text("-+ a0123456789", 21)));
     }
 
     private static void isJudgedAsJavaWould(String text) {

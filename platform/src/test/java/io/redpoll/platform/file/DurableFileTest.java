@@ -15,7 +15,7 @@ class DurableFileTest {
     Path directory;
 
     @Test
-    void contentIsReplacedAlsoAfterAWriteThatWasInterrupted() throws IOException {
+    void contentIsReplacedEvenAfterAnInterruptedWrite() throws IOException {
         var file = directory.resolve("state");
         DurableFile.write(file, new byte[] {1, 2, 3});
         Files.write(directory.resolve("state.part"), new byte[100]);

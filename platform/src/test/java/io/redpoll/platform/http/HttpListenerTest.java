@@ -52,7 +52,7 @@ class HttpListenerTest {
                     exchange.beginStream();
                     begun.release();
                     mayEnd.join();
-                    exchange.stream("the end".getBytes(ISO_8859_1));
+                    exchange.writeToStream("the end".getBytes(ISO_8859_1));
                 } else {
                     exchange.send(body == null ? 413 : 200, body == null ? new byte[0] : body);
                 }
@@ -112,7 +112,7 @@ class HttpListenerTest {
     }
 
     @Test
-    void newConnectionReplacesTheOldestOfTheAddressThatHasMost() throws IOException {
+    void newConnectionEvictsTheOldestOneOfTheBusiestAddress() throws IOException {
         listen(NEVER);
         var slow = send("127.0.0.2", UNFINISHED);
         var oldest = send("");
@@ -142,11 +142,11 @@ class HttpListenerTest {
     }
 
     @Test
-    void healthIsAnsweredWhileAPageIsStuck() throws Exception {
+    void healthCheckIsAnsweredWhileAPageIsStuck() throws Exception {
         var port = new HttpPort(address, null);
         opened.add(port);
-        port.addCheck("/live", "alive", List::of);
-        port.add("/page", HttpPort.Login.NONE, _ -> {
+        port.addHealthCheck("/live", "alive", List::of);
+        port.addPage("/page", HttpPort.Login.NONE, _ -> {
             mayEnd.join();
             return new HttpPort.Page("text/plain", "");
         });

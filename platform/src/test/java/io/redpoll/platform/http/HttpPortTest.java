@@ -18,7 +18,7 @@ class HttpPortTest {
         var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.take());
         var page = new HttpPort.Page("text/plain", "x".repeat(16 << 20));
         try (var port = new HttpPort(address, null)) {
-            port.add("/", HttpPort.Login.NONE, _ -> page);
+            port.addPage("/", HttpPort.Login.NONE, _ -> page);
             try (var slow = request(address)) {
                 assertEquals('H', slow.getInputStream().read());
                 for (int i = 0; i < 5; i++) {

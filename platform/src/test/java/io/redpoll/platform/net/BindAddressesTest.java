@@ -21,7 +21,7 @@ class BindAddressesTest {
         "-203.0.113.1, 127.0.0.1",
         "-*, 0.0.0.0",
     })
-    void noPortIsOpenOnMoreAddressesThanBindNames(String bind, String hosts) {
-        assertEquals(hosts, String.join(" ", BindAddresses.hosts(List.of(bind.split(" ")))));
+    void hostsAreLimitedToTheBindDirective(String bind, String hosts) {
+        assertEquals(hosts, String.join(" ", BindAddresses.reachableHosts(List.of(bind.split(" ")))));
     }
 }

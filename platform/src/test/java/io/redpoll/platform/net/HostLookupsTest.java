@@ -28,7 +28,7 @@ class HostLookupsTest {
             threads::add);
 
     @Test
-    void fewThreadsLookUpEachNameOnce() {
+    void eachNameIsLookedUpOnceByABoundedNumberOfThreads() {
         var results =
                 Stream.of("a", "b", "a", "c", "d", "c").map(lookups::lookUp).toList();
 
@@ -39,7 +39,7 @@ class HostLookupsTest {
     }
 
     @Test
-    void aNameLeavesTheQueueWithItsLastCaller() {
+    void nameIsDequeuedWhenItsLastCallerCancels() {
         var patient = lookups.lookUp("a");
         lookups.lookUp("a").cancel(false);
         assertThrows(UnknownHostException.class, () -> lookups.resolve("b", 1, 1));
@@ -66,7 +66,7 @@ class HostLookupsTest {
     }
 
     @Test
-    void aNameHasFewAddressesOfEachFamily() throws IOException {
+    void addressesOfANameAreLimitedPerIpFamily() throws IOException {
         var all = new InetAddress[4_000];
         Arrays.setAll(all, i -> InetAddress.ofLiteral(i < all.length - 1 ? "2001:db8::" + i : "192.0.2.1"));
 

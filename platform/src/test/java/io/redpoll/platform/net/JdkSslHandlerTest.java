@@ -42,7 +42,7 @@ class JdkSslHandlerTest {
     }
 
     @Test
-    void incompleteRecordTakesOnlyItsSize() {
+    void incompleteRecordIsKeptInABufferOfItsSize() {
         channel.pipeline().fireChannelRead(startOfRecord(16_000, 995));
 
         assertTrue(channel.isOpen());

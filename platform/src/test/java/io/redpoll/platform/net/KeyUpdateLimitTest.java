@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class KeyUpdateLimitTest {
     @Test
-    void onlyUnsentAnswersCloseTheConnection() {
+    void onlyUnsentKeyUpdatesCloseTheConnection() {
         var channel = new EmbeddedChannel(new KeyUpdateLimit());
         for (int i = 0; i < 100; i++) {
             channel.writeOutbound(answer(), answer());

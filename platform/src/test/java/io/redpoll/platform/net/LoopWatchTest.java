@@ -47,7 +47,7 @@ class LoopWatchTest {
     @Test
     void theLongestStallIsKeptForAWhile() {
         watch.add(List.<Executor>of(tasks::add));
-        watch.ask();
+        watch.submitProbes();
         pass(2);
         assertEquals(TimeUnit.SECONDS.toNanos(2), watch.longestStallNs(), "also one that still lasts");
         pass(1);
@@ -60,11 +60,11 @@ class LoopWatchTest {
     }
 
     @Test
-    void aLoopThatEndsIsNotStuck() {
+    void terminatedLoopIsNotStuck() {
         watch.add(List.<Executor>of(task -> {
             throw new RejectedExecutionException();
         }));
-        watch.ask();
+        watch.submitProbes();
         pass(60);
         assertTrue(watch.isResponsive());
     }

@@ -9,17 +9,17 @@ import org.junit.jupiter.api.Test;
 
 class OutgoingChargeTest {
     @Test
-    void stalledHandshakesCrowdOutOnlyLargeOnes() {
+    void stalledHandshakesBlockOnlyLargeHandshakes() {
         var stalled = new OutgoingCharge();
         var next = new OutgoingCharge();
         int allBytes = (int) (OutgoingCharge.HEAP_BYTES_MAX / HandshakeLimit.JDK_HEAP_PER_BYTE);
         try {
             assertTrue(stalled.tryGrowTo(allBytes));
             assertTrue(next.tryGrowTo(OutgoingCharge.UNCHARGED_BYTES_MAX));
-            assertFalse(next.tryGrowTo(OutgoingCharge.BYTES_MAX));
+            assertFalse(next.tryGrowTo(OutgoingCharge.HANDSHAKE_BYTES_MAX));
 
             stalled.release();
-            assertTrue(next.tryGrowTo(OutgoingCharge.BYTES_MAX));
+            assertTrue(next.tryGrowTo(OutgoingCharge.HANDSHAKE_BYTES_MAX));
         } finally {
             stalled.release();
             next.release();
@@ -30,7 +30,7 @@ class OutgoingChargeTest {
     void manySmallHandshakesNeedRoomInTheHeap() {
         var hasHeap = new AtomicBoolean();
         var stalled = Stream.generate(() -> new OutgoingCharge(hasHeap::get))
-                .limit(OutgoingCharge.COUNT_MIN)
+                .limit(OutgoingCharge.UNCHECKED_HANDSHAKES_MAX)
                 .toList();
         var next = new OutgoingCharge(hasHeap::get);
         try {

@@ -23,7 +23,7 @@ class PlainHandshakeCheckTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 132})
-    void elementsAreFoundInRecordsOfAnySize(int recordBytes) {
+    void indefiniteLengthsAreFoundInRecordsOfAnySize(int recordBytes) {
         var channel = new EmbeddedChannel(new HandshakeLimit(10_000, _ -> true));
 
         assertThrows(
@@ -41,7 +41,7 @@ class PlainHandshakeCheckTest {
     }
 
     @Test
-    void paddingAndKeysAndEncryptedRecordsPass() {
+    void paddingKeysAndEncryptedRecordsAreAccepted() {
         assertDoesNotThrow(() -> new PlainHandshakeCheck().check(records("16", "00".repeat(500), 500)));
         assertDoesNotThrow(() -> new PlainHandshakeCheck().check(records("16", "3080".repeat(250), 500)));
         assertDoesNotThrow(() -> new PlainHandshakeCheck().check(records("17", ELEMENTS, 132)));
@@ -49,7 +49,7 @@ class PlainHandshakeCheckTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"01", "02"})
-    void onlyOneRetryPasses(String type) throws SSLHandshakeException {
+    void onlyOneRepeatedHelloIsAccepted(String type) throws SSLHandshakeException {
         var check = new PlainHandshakeCheck();
         var hello = message(type, "ab".repeat(40));
         check.check(records("16", hello + hello, 1));
@@ -58,7 +58,7 @@ class PlainHandshakeCheckTest {
     }
 
     @Test
-    void clientHelloMayHaveManySuitesOrBeLarge() {
+    void clientHelloMayHaveManySuitesOrBeLargeButNotBoth() {
         assertDoesNotThrow(() -> new PlainHandshakeCheck().check(clientHello(500, 2_000)));
         assertDoesNotThrow(() -> new PlainHandshakeCheck().check(clientHello(60, 30_000)));
         assertThrows(SSLHandshakeException.class, () -> new PlainHandshakeCheck().check(clientHello(500, 30_000)));

@@ -12,7 +12,7 @@ class PostHandshakeLimitTest {
     private final PostHandshakeLimit limit = new PostHandshakeLimit(PostHandshakeLimit.FROM_CLIENT_BYTES_MAX);
 
     @Test
-    void busyConnectionMayChangeItsKeysWithoutEnd() throws IOException {
+    void busyConnectionMayUpdateItsKeysIndefinitely() throws IOException {
         for (int i = 0; i < 100_000; i++) {
             limit.addRecord(RECORD_BYTES_MIN << 24, true);
             limit.addRecord(KEY_UPDATE_BYTES, false);

@@ -34,13 +34,13 @@ class RefusalLogTest {
     };
 
     @BeforeEach
-    void listen() {
+    void startCapturingLog() {
         LOGGER.addHandler(handler);
         LOGGER.setUseParentHandlers(false);
     }
 
     @AfterEach
-    void stop() {
+    void stopCapturingLog() {
         LOGGER.removeHandler(handler);
         LOGGER.setUseParentHandlers(true);
     }
@@ -63,9 +63,9 @@ class RefusalLogTest {
                 List.of("Refused a connection from 10.0.0.9: no proof", "Refused a connection from 10.0.0.8: no proof"),
                 linesOf(() -> {
                     for (int i = 0; i < 10_000; i++) {
-                        log.refused("10.0.0.9", "no proof");
+                        log.recordRefusal("10.0.0.9", "no proof");
                     }
-                    log.refused("10.0.0.8", "no proof");
+                    log.recordRefusal("10.0.0.8", "no proof");
                 }));
         assertEquals(
                 List.of("Refused 9999 more connections from 10.0.0.9 within a minute"), linesOf(this::aMinutePasses));
@@ -73,7 +73,7 @@ class RefusalLogTest {
         assertEquals(0, oneMinuteDelay.size());
         assertEquals(
                 List.of("Refused a connection from 10.0.0.9: no proof"),
-                linesOf(() -> log.refused("10.0.0.9", "no proof")));
+                linesOf(() -> log.recordRefusal("10.0.0.9", "no proof")));
     }
 
     @Test
@@ -82,7 +82,7 @@ class RefusalLogTest {
                 1_001,
                 linesOf(() -> {
                             for (int i = 0; i < 5_000; i++) {
-                                log.refused("10.0." + i / 256 + "." + i % 256, "no proof");
+                                log.recordRefusal("10.0." + i / 256 + "." + i % 256, "no proof");
                             }
                         })
                         .size());

@@ -36,7 +36,7 @@ class HeapCleanerTest {
     }
 
     @Test
-    void shortageCausesACollectionOnlyIfThereIsGarbage() {
+    void lowMemoryCausesACollectionOnlyIfThereIsGarbage() {
         garbage = 2 * HeapCleaner.GARBAGE_BYTES_MIN;
         for (int i = 0; i < 10; i++) {
             cleaner.collectIfAbove(live / 2);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class MeasuredHeapTest {
     @Test
-    void ownerMayGrowOnlyByWhatTheRealHeapHasLeft() {
+    void growthIsLimitedByTheMeasuredFreeHeap() {
         var runtime = Runtime.getRuntime();
 
         assertTrue(MeasuredHeap.allowsGrowth(1 << 20, 1 << 20));
@@ -26,7 +26,7 @@ class MeasuredHeapTest {
         System.gc();
         long wantedBytes = MeasuredHeap.usedBytesMax() - MeasuredHeap.usedBytes() - grantedBytes / 4;
         assertTrue(MeasuredHeap.allowsGrowth(wantedBytes, wantedBytes));
-        var scripts = HeapBudget.COMMANDS.open();
+        var scripts = HeapBudget.COMMANDS.openAccount();
         scripts.charge(grantedBytes);
         try {
             assertFalse(MeasuredHeap.allowsGrowth(wantedBytes, wantedBytes));
@@ -43,7 +43,7 @@ class MeasuredHeapTest {
         grant.resize(halfBytes / 4 * 5);
         try {
             assertFalse(MeasuredHeap.hasRoom(halfBytes));
-            assertFalse(MeasuredHeap.allowsTemporary(halfBytes));
+            assertFalse(MeasuredHeap.hasRoomForTemporary(halfBytes));
         } finally {
             grant.resize(0);
         }

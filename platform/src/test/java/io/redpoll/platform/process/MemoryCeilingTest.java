@@ -28,14 +28,14 @@ class MemoryCeilingTest {
     }
 
     @Test
-    void shortageWakesTheHeapCleaner() throws InterruptedException {
+    void lowMemoryWakesTheHeapCleaner() throws InterruptedException {
         assertTrue(ceiling.tryReserve(MIB));
-        assertFalse(ceiling.awaitMissingHeap(0));
+        assertFalse(ceiling.awaitHeapDeficit(0));
 
         usedBytes = ceiling.bytes();
 
         assertFalse(ceiling.hasRoom(MIB));
-        assertTrue(ceiling.awaitMissingHeap(0));
+        assertTrue(ceiling.awaitHeapDeficit(0));
     }
 
     @Test
@@ -59,7 +59,7 @@ class MemoryCeilingTest {
     }
 
     @Test
-    void noticesGrowthIntoReservedRoomSoon() {
+    void growthIntoReservedMemoryIsNoticedSoon() {
         usedBytes = ceiling.bytes() - 160 * MIB;
         assertTrue(ceiling.tryReserve(140 * MIB));
         assertFalse(ceiling.isOverbooked());
@@ -76,7 +76,7 @@ class MemoryCeilingTest {
         assertTrue(ceiling.tryReserve(60 * MIB));
 
         try (var forced = new ForcedReservation(ceiling)) {
-            var write = Thread.ofPlatform().daemon().start(() -> forced.grow(60 * MIB));
+            var write = Thread.ofPlatform().daemon().start(() -> forced.growTo(60 * MIB));
             Await.until("the write waits", () -> write.getState() == Thread.State.TIMED_WAITING);
             ceiling.release(60 * MIB);
             write.join();
@@ -90,15 +90,15 @@ class MemoryCeilingTest {
     void promisedMemoryCountsAsUsed() {
         usedBytes = ceiling.bytes() - 50 * MIB;
 
-        ceiling.promise(50 * MIB);
+        ceiling.addPromisedBytes(50 * MIB);
         assertFalse(ceiling.hasRoom(1));
-        ceiling.promise(-50 * MIB);
+        ceiling.addPromisedBytes(-50 * MIB);
         assertTrue(ceiling.hasRoom(50 * MIB));
     }
 
     @Test
-    void noticesGrowthBeforeItExceedsTheCeiling() {
-        while (!ceiling.isNear()) {
+    void growthIsNoticedBeforeItExceedsTheCeiling() {
+        while (!ceiling.isNearCeiling()) {
             usedBytes += MIB;
             nowNs += 500_000;
         }
@@ -112,7 +112,7 @@ class MemoryCeilingTest {
         var unlimited = new MemoryCeiling(0, () -> Long.MAX_VALUE, () -> nowNs);
 
         assertTrue(unlimited.tryReserve(1L << 50));
-        assertFalse(unlimited.isNear());
+        assertFalse(unlimited.isNearCeiling());
     }
 
     @Test

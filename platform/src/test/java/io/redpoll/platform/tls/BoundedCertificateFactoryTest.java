@@ -107,7 +107,7 @@ class BoundedCertificateFactoryTest {
     }
 
     @Test
-    void otherEncodingsHideNothing() {
+    void pemAndNonDerEncodingsCannotBypassTheLimits() {
         var large = Base64.getMimeEncoder().encodeToString(certificate(ED25519, KEY, names(2_000)));
         var pem = "-----BEGIN CERTIFICATE-----\n" + large + "\n-----END CERTIFICATE-----\n";
 
@@ -153,7 +153,7 @@ class BoundedCertificateFactoryTest {
     }
 
     @Test
-    void filesHaveNoLimits(@TempDir Path directory) throws Exception {
+    void certificatesFromFilesHaveNoLimits(@TempDir Path directory) throws Exception {
         var large = new TestAuthority(directory, "authority").issueWithManyNames("server", 40_000);
 
         try (var file = Files.newInputStream(large.certificate())) {
@@ -165,7 +165,7 @@ class BoundedCertificateFactoryTest {
     }
 
     @Test
-    void parsedFormIsFreedAfterOtherCertificates() throws CertificateException {
+    void parsedCertificateIsFreedAfterOthersAreParsed() throws CertificateException {
         var certificate = parse(certificate(ED25519, KEY, names(3)));
         var parsedPart = new WeakReference<>(certificate.getPublicKey());
         assertFalse(parsedPart.refersTo(null));

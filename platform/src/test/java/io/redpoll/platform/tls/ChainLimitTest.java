@@ -44,7 +44,7 @@ class ChainLimitTest {
         var changed = HexFormat.of().formatHex(valid.getEncoded()).replace(ecdsaWithSha256, "2a8648ce3d04037f");
         var unknown = (X509Certificate) CertificateFactory.getInstance("X.509")
                 .generateCertificate(new ByteArrayInputStream(HexFormat.of().parseHex(changed)));
-        var trust = SecurityLevel.trust(List.of(read(authority.certificate())), "");
+        var trust = SecurityLevel.createTrustManager(List.of(read(authority.certificate())), "");
 
         var refusal = assertThrows(
                 CertificateException.class,
@@ -59,7 +59,8 @@ class ChainLimitTest {
         for (int i = 0; i < count; i++) {
             chain[i] = read(authority.issue(subject.apply(i)).certificate());
         }
-        SecurityLevel.trust(List.of(read(authority.certificate())), "").checkClientTrusted(chain, "EC");
+        SecurityLevel.createTrustManager(List.of(read(authority.certificate())), "")
+                .checkClientTrusted(chain, "EC");
     }
 
     private static X509Certificate read(Path file) throws Exception {

@@ -37,27 +37,29 @@ class CiphersTest {
                 "SHA1:+ECDHE | RSA_WITH_AES_128_CBC_SHA, ECDHE_RSA_WITH_AES_256_CBC_SHA",
                 "AES128-SHA:AES256:@STRENGTH | ECDHE_RSA_WITH_AES_256_CBC_SHA, RSA_WITH_AES_128_CBC_SHA",
             })
-    void suitesAreChosenInOpenSslsWords(String words, String suites) {
+    void suitesAreSelectedWithOpenSslSyntax(String words, String suites) {
         var names = List.of(suites.split(", ", -1)).stream().map("TLS_"::concat).toList();
-        assertEquals(names, Ciphers.ofTls12(words, AVAILABLE));
+        assertEquals(names, Ciphers.selectTls12Suites(words, AVAILABLE));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"!GOST", "PROFILE=SYSTEM", "@SECLEVEL=3"})
     void unknownWordIsAnError(String word) {
-        assertThrows(IllegalArgumentException.class, () -> Ciphers.ofTls12("DEFAULT:" + word, AVAILABLE));
+        assertThrows(IllegalArgumentException.class, () -> Ciphers.selectTls12Suites("DEFAULT:" + word, AVAILABLE));
     }
 
     @Test
-    void nothingLeftIsAnError() {
-        assertThrows(IllegalArgumentException.class, () -> Ciphers.ofTls12("AES128-SHA:-AES128-SHA", AVAILABLE));
-        assertThrows(IllegalArgumentException.class, () -> Ciphers.ofTls12("PSK-AES128-SHA", AVAILABLE));
+    void emptySelectionIsAnError() {
+        assertThrows(
+                IllegalArgumentException.class, () -> Ciphers.selectTls12Suites("AES128-SHA:-AES128-SHA", AVAILABLE));
+        assertThrows(IllegalArgumentException.class, () -> Ciphers.selectTls12Suites("PSK-AES128-SHA", AVAILABLE));
     }
 
     @Test
     void suitesOfTls13AreChosenByName() {
-        assertEquals(AVAILABLE.subList(0, 2), Ciphers.ofTls13("", AVAILABLE));
-        assertEquals(AVAILABLE.subList(1, 2), Ciphers.ofTls13("TLS_CHACHA20_POLY1305_SHA256", AVAILABLE));
-        assertThrows(IllegalArgumentException.class, () -> Ciphers.ofTls13("TLS_AES_128_CCM_SHA256", AVAILABLE));
+        assertEquals(AVAILABLE.subList(0, 2), Ciphers.selectTls13Suites("", AVAILABLE));
+        assertEquals(AVAILABLE.subList(1, 2), Ciphers.selectTls13Suites("TLS_CHACHA20_POLY1305_SHA256", AVAILABLE));
+        assertThrows(
+                IllegalArgumentException.class, () -> Ciphers.selectTls13Suites("TLS_AES_128_CCM_SHA256", AVAILABLE));
     }
 }

@@ -43,13 +43,13 @@ class JdkSessionsTest {
                 20_480,
                 300,
                 false);
-        var certificates = TlsFiles.read(config);
-        server = ((JdkSslContext) TlsFiles.serving(config, certificates)).context();
-        client = TlsFiles.connecting(config, certificates).context();
+        var certificates = TlsFiles.readPeerCertificates(config);
+        server = ((JdkSslContext) TlsFiles.createServerContext(config, certificates)).context();
+        client = TlsFiles.createOutgoingContext(config, certificates).context();
     }
 
     @Test
-    void sessionOfAClientIsInTheCacheInsteadOfInATicket() throws Exception {
+    void clientSessionIsCachedInsteadOfSentAsATicket() throws Exception {
         connect("TLSv1.2");
 
         assertEquals(

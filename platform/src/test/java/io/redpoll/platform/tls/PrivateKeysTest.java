@@ -86,7 +86,7 @@ class PrivateKeysTest {
                 "pkcs8 -topk8 -v1 PBE-SHA1-3DES",
                 "pkcs8 -topk8 -scrypt"
             })
-    void encryptedKeyIsOpenedByItsPassword(String encryption) throws Exception {
+    void encryptedKeyIsDecryptedWithItsPassword(String encryption) throws Exception {
         var plain = openssl("genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out plain");
         Files.writeString(directory.resolve("password"), "sécret\n");
         var encrypted = openssl(encryption + " -in plain -passout file:password -out encrypted");

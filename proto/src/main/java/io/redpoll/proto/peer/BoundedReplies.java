@@ -23,7 +23,7 @@ import java.util.function.BooleanSupplier;
 /// Charges the replies of other processes before they are parsed. A reply that does not fit cancels its call.
 final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marshaller<InputStream> {
     /// Charged even if requests have used up the share, so that only a nearly full heap interrupts replication.
-    private static final HeapAccount HEAP = HeapBudget.PEERS.open();
+    private static final HeapAccount HEAP = HeapBudget.PEERS.openAccount();
 
     /// Smaller amounts are not charged, so that heartbeats and votes always fit.
     private static final int FREE_BYTES = 4 << 10;

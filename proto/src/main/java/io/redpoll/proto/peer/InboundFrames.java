@@ -131,7 +131,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         var received = (ByteBuf) message;
-        MemoryCeiling.poll();
+        MemoryCeiling.measureIfDue();
         if (!usage.isClosed()) {
             if (!unread.isReadable()) {
                 unread = context.alloc().directBuffer(received.readableBytes());

@@ -58,7 +58,7 @@ public final class PeerChannels {
     ///
     /// @param tls returns null if connections do not use TLS
     public PeerChannels(Supplier<PeerLogin> login, Supplier<@Nullable SslContext> tls) {
-        this(login, tls, _ -> HostLookups.MEMBERS, _ -> {}, true);
+        this(login, tls, _ -> HostLookups.KNOWN_HOSTS, _ -> {}, true);
     }
 
     private PeerChannels(
@@ -157,7 +157,7 @@ public final class PeerChannels {
             socket.pipeline()
                     .addLast(
                             new KeyUpdateLimit(),
-                            HandshakeLimit.outgoing(),
+                            HandshakeLimit.forOutgoingConnection(),
                             new JdkSslHandler(
                                     encryption.newEngine(socket.alloc(), host, JdkSslHandler.NO_RESUMPTION_PORT)));
         }

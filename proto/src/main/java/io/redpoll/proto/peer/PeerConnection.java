@@ -86,7 +86,7 @@ public final class PeerConnection {
 
     /// Closes the connection, and logs why.
     void refuse(String reason) {
-        refusals.refused(host, reason);
+        refusals.recordRefusal(host, reason);
         close();
     }
 

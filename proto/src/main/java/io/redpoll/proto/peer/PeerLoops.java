@@ -15,7 +15,7 @@ final class PeerLoops extends MultiThreadIoEventLoopGroup {
         super(
                 Cores.USABLE,
                 Thread.ofPlatform().name("peer-io-", 0).daemon().factory(),
-                EventLoops.transport(DefaultSelectStrategyFactory.INSTANCE));
+                EventLoops.fastestTransport(DefaultSelectStrategyFactory.INSTANCE));
     }
 
     /// Does nothing for a connection that [PeerServer] has already registered.

@@ -39,7 +39,7 @@ final class PeerMemory {
     private final HeapAccount messages;
 
     /// The closed connections that running calls keep in the heap.
-    private final HeapAccount closedConnections = HeapBudget.PEERS.open();
+    private final HeapAccount closedConnections = HeapBudget.PEERS.openAccount();
 
     private final AtomicLong nativeBytes = new AtomicLong();
 
@@ -52,8 +52,8 @@ final class PeerMemory {
 
     /// @param bytesMax the limit for the heap; that for native memory is twice as high
     PeerMemory(long bytesMax) {
-        heap = HeapBudget.PEERS.open(bytesMax / 5 * 4);
-        messages = HeapBudget.PEERS.open(bytesMax);
+        heap = HeapBudget.PEERS.openAccount(bytesMax / 5 * 4);
+        messages = HeapBudget.PEERS.openAccount(bytesMax);
     }
 
     long bytesMax() {

@@ -280,7 +280,7 @@ public final class PeerServer implements AutoCloseable {
             var refusal = refusal(connection, method);
             if (refusal != null) {
                 connection.ended(method);
-                refusals.refused(connection.host(), refusal);
+                refusals.recordRefusal(connection.host(), refusal);
                 return refuse(call, Status.PERMISSION_DENIED.withDescription(refusal));
             }
             if (!connection.isTrusted() && connection.callCount() > OTHER_CALLS_PER_CONNECTION_MAX) {

@@ -561,7 +561,7 @@ public final class RespWriter {
             }
         }
         int size = size();
-        BufferTooLongException.check(size + bytes);
+        BufferTooLongException.throwIfTooLong(size + bytes);
         var old = buffer;
         use(
                 old == null

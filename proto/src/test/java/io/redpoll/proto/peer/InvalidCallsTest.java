@@ -6,7 +6,7 @@ import static io.redpoll.testing.Http2Frames.HEADERS;
 import static io.redpoll.testing.Http2Frames.PREFACE;
 import static io.redpoll.testing.Http2Frames.SETTINGS;
 import static io.redpoll.testing.Http2Frames.frame;
-import static io.redpoll.testing.Http2Frames.literals;
+import static io.redpoll.testing.Http2Frames.literalHeaders;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -88,7 +88,7 @@ class InvalidCallsTest {
         "te=trailers, 'many-bin=,,,,,,,,,,,,,,,,'"
     })
     void wrongHeaderClosesTheConnection(String right, String wrong) throws IOException {
-        send(frame(HEADERS, END_HEADERS, 1, literals(CALL.replace(right, wrong))));
+        send(frame(HEADERS, END_HEADERS, 1, literalHeaders(CALL.replace(right, wrong))));
 
         assertFalse(new String(socket.getInputStream().readAllBytes(), US_ASCII).contains("wrong"));
     }
@@ -150,7 +150,7 @@ class InvalidCallsTest {
                             return new Control();
                         }))
                 .build());
-        send(frame(HEADERS, END_HEADERS, 1, literals(CALL)));
+        send(frame(HEADERS, END_HEADERS, 1, literalHeaders(CALL)));
         isWriting.get(WAIT_MS, TimeUnit.MILLISECONDS);
 
         send(frame(DATA, 0, 1, MALFORMED));
@@ -162,7 +162,7 @@ class InvalidCallsTest {
 
     /// @return the status that the service gets
     private Status sendMalformedCall() throws Exception {
-        send(frame(HEADERS, END_HEADERS, 1, literals(CALL)));
+        send(frame(HEADERS, END_HEADERS, 1, literalHeaders(CALL)));
         send(frame(DATA, 0, 1, MALFORMED));
         return endOfCall.get(WAIT_MS, TimeUnit.MILLISECONDS);
     }

@@ -94,7 +94,7 @@ class OutgoingHandshakeTest {
                 var plain = new OutgoingSocket()) {
             plain.connect(server.getLocalSocketAddress());
 
-            assertThrows(IOException.class, () -> plain.encrypt(strict, HOST, server.getLocalPort()));
+            assertThrows(IOException.class, () -> plain.startTls(strict, HOST, server.getLocalPort()));
         }
     }
 
@@ -164,7 +164,7 @@ class OutgoingHandshakeTest {
                 var plain = new OutgoingSocket()) {
             plain.connect(server.getLocalSocketAddress());
 
-            plain.encrypt(tls, HOST, server.getLocalPort()).in().skipNBytes(records);
+            plain.startTls(tls, HOST, server.getLocalPort()).in().skipNBytes(records);
 
             // A header, the byte, its type and an authentication tag (RFC 8446, section 5.2).
             assertTrue(plain.encryptedBytes() >= records * (5L + 1 + 1 + 16));
@@ -177,7 +177,7 @@ class OutgoingHandshakeTest {
         try (var server = serve("TLSv1.3", NAME_BYTES, (_, _) -> testEnded.join());
                 var plain = new OutgoingSocket()) {
             plain.connect(server.getLocalSocketAddress());
-            var streams = plain.encrypt(tls, HOST, server.getLocalPort());
+            var streams = plain.startTls(tls, HOST, server.getLocalPort());
             var writer = Thread.startVirtualThread(() ->
                     assertThrows(IOException.class, () -> streams.out().write(new byte[32 << 20])));
             Await.until("the socket is full", () -> writer.getState() == Thread.State.WAITING);
@@ -210,7 +210,7 @@ class OutgoingHandshakeTest {
         try (var plain = new OutgoingSocket()) {
             plain.connect(server.getLocalSocketAddress());
             plain.setSoTimeout(60_000);
-            var in = plain.encrypt(tls, HOST, server.getLocalPort()).in();
+            var in = plain.startTls(tls, HOST, server.getLocalPort()).in();
             return new String(in.readNBytes(bytes), StandardCharsets.UTF_8);
         }
     }

@@ -120,7 +120,7 @@ class PeerMemoryTest {
     void connectionWithMostCallsIsClosed() throws IOException {
         var frames = new GrpcFrames();
         for (int i = 0; i < 120; i++) {
-            frames.call(DELIVER);
+            frames.beginCall(DELIVER);
         }
         assertOnlySenderIsClosed(frames);
     }
@@ -129,7 +129,7 @@ class PeerMemoryTest {
     void nonGrpcStreamsCloseOnlyTheirConnection() throws IOException {
         var frames = new GrpcFrames();
         for (int i = 0; i < 120; i++) {
-            frames.request("GET", "/");
+            frames.beginRequest("GET", "/");
         }
         assertOnlySenderIsClosed(frames);
     }
@@ -138,7 +138,7 @@ class PeerMemoryTest {
     void refusedCallsThatThePeerLeavesOpenAreCharged() throws IOException {
         var frames = new GrpcFrames();
         for (int i = 0; i < 120; i++) {
-            frames.call("no.Service/Method");
+            frames.beginCall("no.Service/Method");
         }
         assertOnlySenderIsClosed(frames);
     }
@@ -153,7 +153,7 @@ class PeerMemoryTest {
         });
         int start = frames.toBytes().length;
         for (int i = 0; i < 120; i++) {
-            frames.call("redpoll.shard.Shard/Watch").streamError().endRequest();
+            frames.beginCall("redpoll.shard.Shard/Watch").provokeStreamError().endRequest();
         }
         var bytes = frames.toBytes();
         send(Arrays.copyOfRange(bytes, start, bytes.length));
@@ -163,7 +163,7 @@ class PeerMemoryTest {
 
     @Test
     void untrustedPeerIsToldToReconnectWithoutAGracefulShutdown() throws Exception {
-        var channel = connect(new GrpcFrames().call(DELIVER).data(new byte[40 << 10]), right -> "NOPERM");
+        var channel = connect(new GrpcFrames().beginCall(DELIVER).data(new byte[40 << 10]), right -> "NOPERM");
         sockets.getLast().setSoTimeout(20_000);
         var in = new DataInputStream(sockets.getLast().getInputStream());
         in.skipNBytes("OK\r\n".length());
@@ -184,7 +184,7 @@ class PeerMemoryTest {
     @Test
     void cancelledCallIsNoLongerCharged() throws IOException {
         mayDeliver.complete(true);
-        connect(new GrpcFrames().call(DELIVER).message(new byte[0]));
+        connect(new GrpcFrames().beginCall(DELIVER).message(new byte[0]));
         Await.until("the call reads", () -> delivered.get() == 1);
 
         send(Http2Frames.frame(Http2Frames.RST_STREAM, 0, 1, new byte[4]));
@@ -195,7 +195,7 @@ class PeerMemoryTest {
 
     @Test
     void closedConnectionIsChargedWhileItsCallWaits() throws Exception {
-        var channel = connect(new GrpcFrames().call(DELIVER).message(new byte[0]));
+        var channel = connect(new GrpcFrames().beginCall(DELIVER).message(new byte[0]));
         Await.until("the call waits", () -> mayDeliver.getNumberOfDependents() > 0);
 
         channel.eventLoop().submit(() -> channel.close()).sync();
@@ -207,10 +207,10 @@ class PeerMemoryTest {
     @Test
     void incompleteMessagesAreBounded() throws IOException {
         var channel =
-                connect(new GrpcFrames().call(DELIVER).message(new byte[0]).prefix(8 << 20));
+                connect(new GrpcFrames().beginCall(DELIVER).message(new byte[0]).messagePrefix(8 << 20));
         mayDeliver.complete(true);
         Await.until("the call reads", () -> delivered.get() == 1);
-        var frames = new GrpcFrames().call(DELIVER);
+        var frames = new GrpcFrames().beginCall(DELIVER);
         int start = frames.toBytes().length;
         var bytes = frames.data(new byte[7 << 20]).toBytes();
         send(Arrays.copyOfRange(bytes, start, bytes.length));
@@ -222,7 +222,7 @@ class PeerMemoryTest {
         var map = ClusterMap.newBuilder().addAllNodes(Collections.nCopies(20_000, NodeEntry.getDefaultInstance()));
         var request = LeadRequest.newBuilder().setMap(map).build();
         assertOnlySenderIsClosed(
-                new GrpcFrames().call("redpoll.shard.Shard/Lead").message(request.toByteArray()));
+                new GrpcFrames().beginCall("redpoll.shard.Shard/Lead").message(request.toByteArray()));
     }
 
     @Test
@@ -237,7 +237,7 @@ class PeerMemoryTest {
         });
         var frames = new GrpcFrames();
         for (int i = 0; i < 8; i++) {
-            frames.call("redpoll.shard.Shard/Status").message(new byte[0]).endRequest();
+            frames.beginCall("redpoll.shard.Shard/Status").message(new byte[0]).endRequest();
         }
         assertOnlySenderIsClosed(frames);
     }
@@ -249,15 +249,15 @@ class PeerMemoryTest {
                 .build()
                 .toByteArray();
         assertOnlySenderIsClosed(
-                new GrpcFrames().call("redpoll.shard.Shard/EndLease").message(large));
+                new GrpcFrames().beginCall("redpoll.shard.Shard/EndLease").message(large));
         mayDeliver.complete(true);
-        connect(new GrpcFrames().call(DELIVER).message(large).message(large));
+        connect(new GrpcFrames().beginCall(DELIVER).message(large).message(large));
         Await.until("both are delivered", () -> delivered.get() == 2);
     }
 
     @Test
     void smallFramesForASlowServicePauseReading() throws IOException {
-        var channel = connect(new GrpcFrames().call(DELIVER).singleBytes(5 * 600));
+        var channel = connect(new GrpcFrames().beginCall(DELIVER).oneByteDataFrames(5 * 600));
         Await.until("reading pauses", () -> !channel.config().isAutoRead());
         mayDeliver.complete(true);
         Await.until("all are delivered", () -> delivered.get() == 600);
@@ -266,7 +266,7 @@ class PeerMemoryTest {
 
     @Test
     void smallFramesStillCountAfterGrpcHasCopiedThem() throws IOException {
-        var frames = new GrpcFrames().call(DELIVER).prefix(1 << 20);
+        var frames = new GrpcFrames().beginCall(DELIVER).messagePrefix(1 << 20);
         for (int i = 1; i <= 100; i++) {
             frames.data(new byte[i % 10 == 0 ? 1024 : 100]);
         }
@@ -282,9 +282,9 @@ class PeerMemoryTest {
                 .setPayload(ByteString.copyFrom(new byte[2_000]))
                 .build()
                 .toByteArray();
-        var frames = new GrpcFrames().call(DELIVER);
+        var frames = new GrpcFrames().beginCall(DELIVER);
         for (int i = 0; i < 100; i++) {
-            frames.prefix(message.length)
+            frames.messagePrefix(message.length)
                     .data(Arrays.copyOfRange(message, 0, 100))
                     .data(Arrays.copyOfRange(message, 100, 200))
                     .data(Arrays.copyOfRange(message, 200, message.length));
@@ -322,7 +322,7 @@ class PeerMemoryTest {
                 };
             }
         });
-        var frames = new GrpcFrames().call(DELIVER).message(new byte[0]).message(new byte[0]);
+        var frames = new GrpcFrames().beginCall(DELIVER).message(new byte[0]).message(new byte[0]);
         frames.endRequest();
 
         connect(frames);
@@ -332,7 +332,7 @@ class PeerMemoryTest {
     }
 
     private void assertOnlySenderIsClosed(GrpcFrames frames) throws IOException {
-        var other = connect(new GrpcFrames().call(DELIVER));
+        var other = connect(new GrpcFrames().beginCall(DELIVER));
         var sender = connect(frames);
         Await.until("the sender is closed", () -> !sender.isOpen());
         assertTrue(other.isOpen());

@@ -9,7 +9,7 @@ import static io.redpoll.testing.Http2Frames.PREFACE;
 import static io.redpoll.testing.Http2Frames.SETTINGS;
 import static io.redpoll.testing.Http2Frames.WINDOW_UPDATE;
 import static io.redpoll.testing.Http2Frames.frame;
-import static io.redpoll.testing.Http2Frames.literals;
+import static io.redpoll.testing.Http2Frames.literalHeaders;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -65,7 +65,7 @@ class ResponseCheckTest {
     @Test
     void responseThatEndsWithoutTrailersEndsTheConnection() throws Exception {
         var response = new ByteArrayOutputStream();
-        response.writeBytes(frame(HEADERS, END_HEADERS, STREAM, literals(GRPC)));
+        response.writeBytes(frame(HEADERS, END_HEADERS, STREAM, literalHeaders(GRPC)));
         response.writeBytes(frame(DATA, END_STREAM, STREAM, new byte[0]));
 
         var failure = failureAtServerThatWaitsForClose(PeerChannels.anonymous(), response.toByteArray());
@@ -87,7 +87,7 @@ class ResponseCheckTest {
     void connectionIsClosedAfterTheLastCallThatGoAwayAllows() throws Exception {
         var response = new ByteArrayOutputStream();
         response.writeBytes(goAway(STREAM));
-        response.writeBytes(frame(HEADERS, END_HEADERS | END_STREAM, STREAM, literals(GRPC + " grpc-status=5")));
+        response.writeBytes(frame(HEADERS, END_HEADERS | END_STREAM, STREAM, literalHeaders(GRPC + " grpc-status=5")));
 
         var failure = failureAtServerThatWaitsForClose(PeerChannels.anonymous(), response.toByteArray());
 
@@ -135,9 +135,9 @@ class ResponseCheckTest {
             try (var socket = listener.accept()) {
                 awaitCall(socket);
                 var out = socket.getOutputStream();
-                out.write(frame(HEADERS, END_HEADERS, STREAM, literals(GRPC)));
+                out.write(frame(HEADERS, END_HEADERS, STREAM, literalHeaders(GRPC)));
                 out.write(frame(DATA, 0, STREAM, new byte[50])); // ten empty messages
-                out.write(frame(HEADERS, END_HEADERS | END_STREAM, STREAM, literals("grpc-status=0")));
+                out.write(frame(HEADERS, END_HEADERS | END_STREAM, STREAM, literalHeaders("grpc-status=0")));
                 assertTrue(channel.shutdown().awaitTermination(10, TimeUnit.SECONDS));
             }
 
@@ -172,7 +172,7 @@ class ResponseCheckTest {
     private static void assertRefused(PeerChannels channels, String headers) throws Exception {
         var response = new ByteArrayOutputStream();
         for (var block : headers.isEmpty() ? new String[0] : headers.split(";", -1)) {
-            response.writeBytes(frame(HEADERS, END_HEADERS, STREAM, literals(block)));
+            response.writeBytes(frame(HEADERS, END_HEADERS, STREAM, literalHeaders(block)));
         }
         response.writeBytes(frame(DATA, 0, STREAM, new byte[2_000]));
 

@@ -50,7 +50,7 @@ final class RequestTexts {
     }
 
     static String array(List<String> arguments) {
-        return RespCommands.text(arguments);
+        return RespCommands.encodeAsText(arguments);
     }
 
     private String array() {

@@ -22,7 +22,7 @@ class RespReaderFuzzTest {
 
     @Test
     void validRequestsAreParsedInAnyFragmentation() {
-        Chance.tries(200, chance -> {
+        Chance.runRounds(200, chance -> {
             var random = chance.random();
             String input = new RequestTexts(random).valid();
             assertNull(NaiveParser.parse(input, RespLimits.DEFAULT).error());
@@ -32,7 +32,7 @@ class RespReaderFuzzTest {
 
     @Test
     void corruptedRequestsAreParsedUpToTheError() {
-        Chance.tries(400, chance -> {
+        Chance.runRounds(400, chance -> {
             var random = chance.random();
             agrees(new RequestTexts(random).spoiled(), RespLimits.DEFAULT, random);
         });
@@ -40,7 +40,7 @@ class RespReaderFuzzTest {
 
     @Test
     void corruptedRequestsBeforeAuthenticationAreParsedUpToTheError() {
-        Chance.tries(400, chance -> {
+        Chance.runRounds(400, chance -> {
             var random = chance.random();
             agrees(new RequestTexts(random).spoiled(), RespLimits.UNAUTHENTICATED, random);
         });
@@ -48,7 +48,7 @@ class RespReaderFuzzTest {
 
     @Test
     void garbageGetsTheSameErrorAsFromTheNaiveParser() {
-        Chance.tries(1000, chance -> {
+        Chance.runRounds(1000, chance -> {
             var random = chance.random();
             var texts = new RequestTexts(random);
             agrees(texts.garbage(60), RespLimits.DEFAULT, random);

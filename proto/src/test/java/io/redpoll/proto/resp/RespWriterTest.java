@@ -127,7 +127,7 @@ class RespWriterTest {
 
     @Test
     void everyNumberIsWrittenInDecimal() {
-        Chance.tries(1000, chance -> isWrittenInDecimal(chance.number()));
+        Chance.runRounds(1000, chance -> isWrittenInDecimal(chance.anyLong()));
     }
 
     private static void isWrittenInDecimal(long value) {
@@ -138,7 +138,7 @@ class RespWriterTest {
 
     @Test
     void aReplyOfAnySizeFits() {
-        Chance.tries(100, chance -> fits(chance.bytes(0, 20_000)));
+        Chance.runRounds(100, chance -> fits(chance.bytes(0, 20_000)));
     }
 
     private static void fits(byte[] value) {

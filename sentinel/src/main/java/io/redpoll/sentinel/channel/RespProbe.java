@@ -90,7 +90,7 @@ final class RespProbe implements Probe {
     private final class Connection extends SimpleChannelInboundHandler<String> {
         private final String user;
         private final String password;
-        private final CompletableFuture<List<InetAddress>> lookup = HostLookups.MEMBERS.lookUp(host);
+        private final CompletableFuture<List<InetAddress>> lookup = HostLookups.KNOWN_HOSTS.lookUp(host);
         private final ReplyDecoder decoder = new ReplyDecoder(keptBytesMax);
         private @Nullable Channel channel;
         private boolean isAuthenticating;
@@ -129,10 +129,12 @@ final class RespProbe implements Probe {
                     .handler(new ChannelInitializer<>() {
                         @Override
                         protected void initChannel(Channel newChannel) {
-                            var encrypted = tls.toServers();
+                            var encrypted = tls.outgoingContext();
                             if (encrypted != null) {
                                 newChannel.pipeline().addLast(HandshakeBackoff.PROCESS.newHandler());
-                                newChannel.pipeline().addLast(new KeyUpdateLimit(), HandshakeLimit.outgoing());
+                                newChannel
+                                        .pipeline()
+                                        .addLast(new KeyUpdateLimit(), HandshakeLimit.forOutgoingConnection());
                                 newChannel
                                         .pipeline()
                                         .addLast(new JdkSslHandler(encrypted.newEngine(newChannel.alloc())));

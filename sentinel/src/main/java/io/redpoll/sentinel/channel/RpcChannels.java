@@ -136,7 +136,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// @param tls the TLS context for all connections
     public RpcChannels(Supplier<SentinelEntry> self, Logins logins, TlsContext tls) {
         this.tls = tls;
-        this.peers = new PeerChannels(logins::atSentinels, tls::toServers).resolvingWith(this::lookupsFor);
+        this.peers = new PeerChannels(logins::atSentinels, tls::outgoingContext).resolvingWith(this::lookupsFor);
         this.logins = logins;
         this.self = self;
         if (Epoll.isAvailable()) {
@@ -145,7 +145,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     private HostLookups lookupsFor(String host) {
-        return states.get().hasHost(host) ? HostLookups.MEMBERS : HostLookups.STRANGERS;
+        return states.get().hasHost(host) ? HostLookups.KNOWN_HOSTS : HostLookups.UNTRUSTED_HOSTS;
     }
 
     /// Sets the state whose nodes and sentinels always keep their channels, and whose names are not strangers.
@@ -171,7 +171,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// Not in a static initializer, which the JVM would never try again if no file descriptor was free.
     private static synchronized EventLoop sharedLoop() {
         if (sharedLoop == null) {
-            sharedLoop = EventLoops.make(
+            sharedLoop = EventLoops.createGroup(
                             1, Thread.ofPlatform().name("watch").daemon().factory())
                     .next();
         }

@@ -41,7 +41,7 @@ public final class ThrottledClient implements AutoCloseable {
         }
         RespClient.Handshake handshake = (connected, _, _) -> handshake(connected, tls, host, port);
         client = RespClient.connect(
-                socket, HostLookups.MEMBERS, new HostAndPort(host, port), timeoutMs, handshake, BUFFERS);
+                socket, HostLookups.KNOWN_HOSTS, new HostAndPort(host, port), timeoutMs, handshake, BUFFERS);
     }
 
     private static OutgoingSocket.Streams handshake(OutgoingSocket connected, TlsContext tls, String host, int port)
@@ -49,10 +49,10 @@ public final class ThrottledClient implements AutoCloseable {
         var server = connected.getRemoteSocketAddress();
         HandshakeBackoff.PROCESS.requireTurn(server);
         try {
-            var streams = tls.toServer(connected, host, port);
+            var streams = tls.encryptIfConfigured(connected, host, port);
             return new OutgoingSocket.Streams(new Throttled(streams), streams.out(), connected);
         } catch (IOException failed) {
-            if (tls.toServers() != null) {
+            if (tls.outgoingContext() != null) {
                 HandshakeBackoff.PROCESS.failed(server);
             }
             throw failed;

@@ -19,7 +19,7 @@ record PrivateLog(Path group) implements StateListener {
     @Override
     public void applied(ControlState before, ControlState after, ControlEntry entry) {
         try {
-            PrivateFiles.restrictFiles(group.resolve("current"));
+            PrivateFiles.restrictFilesToOwner(group.resolve("current"));
         } catch (IOException e) {
             LOG.log(Level.FINE, "Cannot set the mode of the Raft log: {0}", ErrorText.of(e));
         }

@@ -98,7 +98,8 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
         try {
             addresses.put(
                     name,
-                    NetUtil.toAddressString(HostLookups.MEMBERS.resolve(name).getFirst()));
+                    NetUtil.toAddressString(
+                            HostLookups.KNOWN_HOSTS.resolve(name).getFirst()));
         } catch (IOException stopped) {
             // The name of a container is unknown while it is stopped.
         }

@@ -341,7 +341,8 @@ public final class SentinelCommands implements Family {
     void reset(Call call) {
         var shards = state().shards().stream()
                 .filter(Shard::plain)
-                .filter(shard -> Glob.compare(call.at(2), call.scratch(shard.name()), false, REPEATED_BYTES_MAX) > 0)
+                .filter(shard ->
+                        Glob.matchAndCountBytes(call.at(2), call.scratch(shard.name()), false, REPEATED_BYTES_MAX) > 0)
                 .toList();
         for (var shard : shards) {
             if (shard.strictReplicas() > 0

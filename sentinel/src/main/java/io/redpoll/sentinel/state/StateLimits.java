@@ -124,7 +124,7 @@ public record StateLimits(long heapBytes) {
     ///
     /// @param parsedBytes see [#parsedBytes(Descriptor, ByteBuffer)]; at most [#parsedBytesMax()]
     public static boolean heapAllowsParsing(long parsedBytes) {
-        return parsedBytes <= UNMEASURED_BYTES_MAX || MeasuredHeap.allowsTemporary(2 * parsedBytes);
+        return parsedBytes <= UNMEASURED_BYTES_MAX || MeasuredHeap.hasRoomForTemporary(2 * parsedBytes);
     }
 
     /// Whether an entry brings data into the state, or may split ranges of slots.
@@ -298,7 +298,7 @@ public record StateLimits(long heapBytes) {
         if (isCommand && growth.exceeds(mastersMax(), ControlSnapshot::getMonitoredCount)) {
             return heapTooSmall("more than " + mastersMax() + " masters");
         }
-        long connectedMax = FileDescriptors.MAX / DESCRIPTORS_PER_MASTER;
+        long connectedMax = FileDescriptors.OPEN_FILES_MAX / DESCRIPTORS_PER_MASTER;
         if (isCommand && growth.exceeds(connectedMax, ControlSnapshot::getMonitoredCount)) {
             return Optional.of("the sentinels have too few file descriptors for more masters: raise ulimit -n");
         }

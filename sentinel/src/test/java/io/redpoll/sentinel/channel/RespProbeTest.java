@@ -105,7 +105,7 @@ class RespProbeTest {
                 var tls = new TlsContext();
                 var server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
             tls.configure(TlsDirectives.read(ConfigSources.read(directives), directory));
-            Thread.ofVirtual().start(() -> requestNewKeysAndReply(server, authority.client(own)));
+            Thread.ofVirtual().start(() -> requestNewKeysAndReply(server, authority.clientContext(own)));
             new RespProbe(
                             new Bootstrap().group(loops).channel(NioSocketChannel.class),
                             "127.0.0.1",

@@ -260,7 +260,7 @@ class ControlGroupTest {
             successor.catchUp();
             behind.network = _ -> {};
 
-            var candidate = Await.result(
+            var candidate = Await.resultOf(
                     "a majority answers",
                     () -> behind.group.startElection(leader.self()).orElseThrow());
             assertEquals(successor.self(), candidate);

@@ -81,7 +81,7 @@ final class CommandStream implements Runnable {
     /// Commands that are not in the journal, until the thread adds them to the stream.
     private final Queue<ByteBuf> queuedCommands = new ConcurrentLinkedQueue<>();
 
-    private final HeapAccount queuedHeap = HeapBudget.CLIENTS.open(HeapBudget.CLIENTS.bytesMax() / 5);
+    private final HeapAccount queuedHeap = HeapBudget.CLIENTS.openAccount(HeapBudget.CLIENTS.bytesMax() / 5);
 
     // Written under the monitor.
     private volatile boolean isUnused = true;
@@ -353,7 +353,7 @@ final class CommandStream implements Runnable {
         freeSentPieces(reader.length());
         throttle.await(reader.length());
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
-            if (room.tryRenew(reader.length())) {
+            if (room.tryReserveNextStep(reader.length())) {
                 copyRecords();
             } else {
                 end("there is no memory to send a write of %d bytes".formatted(reader.length()));

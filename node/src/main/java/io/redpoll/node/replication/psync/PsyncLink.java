@@ -233,7 +233,12 @@ final class PsyncLink implements MasterLink {
         var address = new HostAndPort(master.host(), master.port());
         int connectMs = Math.min(CONNECT_MS_MAX, timeoutMs);
         try (var connection = RespClient.connect(
-                plainSocket, HostLookups.MEMBERS, address, connectMs, masters.tls()::toServer, BUFFERS)) {
+                plainSocket,
+                HostLookups.KNOWN_HOSTS,
+                address,
+                connectMs,
+                masters.tls()::encryptIfConfigured,
+                BUFFERS)) {
             login(connection, config);
             var kind = ask(connection, "REPLCONF", SyncCommands.HAS_KEYS, "1");
             if (kind.startsWith("+") || kind.endsWith(SyncCommands.NO_KEYS)) {

@@ -28,7 +28,7 @@ public final class MemoryThrottle {
     /// Called before this many bytes of memory are filled. The caller holds no lock.
     public void await(long bytes) {
         long leftNs = Math.min(bytes * DELAY_NS_PER_BYTE, DELAY_NS_MAX);
-        while (ceiling.isNear() || !ceiling.hasRoom(bytes)) {
+        while (ceiling.isNearCeiling() || !ceiling.hasRoom(bytes)) {
             if (leftNs <= 0 || totalNs >= TOTAL_NS_MAX) {
                 return;
             }

@@ -49,7 +49,7 @@ public final class ReassemblyBuffer implements AutoCloseable {
                     "a record or command of more than %d bytes, the largest possible".formatted(BYTES_MAX));
         }
         if (size > KEPT_BYTES) {
-            copies.grow(2L * size); // in the journal and in the data
+            copies.growTo(2L * size); // in the journal and in the data
             LoadLimit.requireReplicaRoom(size); // it is copied when the buffer grows, and when it is applied
         }
         buffer = GrowingBuffers.makeRoom(buffer, length);

@@ -120,7 +120,7 @@ public final class FakePsyncReplica implements AutoCloseable {
     public String next() throws IOException {
         long before = in.count;
         try {
-            var command = commands.next();
+            var command = commands.readAsText();
             return command.substring(2, command.length() - 1).replace(", $", " ");
         } catch (IOException end) {
             return "(closed)";

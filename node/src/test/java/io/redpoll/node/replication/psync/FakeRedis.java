@@ -81,11 +81,11 @@ public final class FakeRedis implements AutoCloseable {
         if (quote >= 0) {
             words.add(line.substring(quote + 1));
         }
-        return RespCommands.text(words);
+        return RespCommands.encodeAsText(words);
     }
 
     public Link nextLink() {
-        return Await.result("the replica asks for data", links::remove);
+        return Await.resultOf("the replica asks for data", links::remove);
     }
 
     private void accept() {

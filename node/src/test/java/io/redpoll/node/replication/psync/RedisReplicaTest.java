@@ -85,7 +85,7 @@ class RedisReplicaTest {
     }
 
     private static void awaitLink(RespClient replica) {
-        Await.info(replica, "replication", "master_link_status:up");
+        Await.infoContains(replica, "replication", "master_link_status:up");
     }
 
     static void write(RespClient peer) throws IOException {

@@ -111,7 +111,7 @@ class RedisStreamTest {
         awaitReply("$1", "GET last");
         try (var replica = TestServers.start("--replicaof", "127.0.0.1 " + node.port());
                 var reader = new RespClient(replica.port())) {
-            Await.info(reader, "replication", "master_link_status:up");
+            Await.infoContains(reader, "replication", "master_link_status:up");
 
             link.send(command("XCLAIM s g new 0 1-1 RETRYCOUNT 1 FORCE FORCE") + command("INCR last"));
 
