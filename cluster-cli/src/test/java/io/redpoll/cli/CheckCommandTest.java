@@ -34,7 +34,7 @@ class CheckCommandTest {
         assertEquals(
                 1,
                 cluster.run(
-                        "", "check", "--sentinels", cluster.sentinel.address().display()),
+                        "", "check", "--sentinels", cluster.sentinel.address().displayText()),
                 () -> cluster.screen);
         assertTrue(cluster.screen.contains("[ERR] only 1 of 3 sentinels in the nodes has joined"), cluster.screen);
 
@@ -42,7 +42,7 @@ class CheckCommandTest {
         assertEquals(
                 0,
                 cluster.run(
-                        "", "check", "--sentinels", cluster.sentinel.address().display()),
+                        "", "check", "--sentinels", cluster.sentinel.address().displayText()),
                 () -> cluster.screen);
     }
 
@@ -193,7 +193,7 @@ class CheckCommandTest {
         assertEquals(0, cluster.run("", "check", cluster.at(0)), () -> cluster.screen);
         assertTrue(
                 cluster.screen.contains(
-                        "[WARN] sentinel " + cluster.sentinel.address().display() + " refuses: NOPERM"),
+                        "[WARN] sentinel " + cluster.sentinel.address().displayText() + " refuses: NOPERM"),
                 cluster.screen);
         assertTrue(cluster.screen.contains("--cluster-secret-file"), cluster.screen);
         assertFalse(cluster.screen.contains("the sentinels agree"), cluster.screen);

@@ -52,7 +52,7 @@ class ClusterCliTest {
     @Test
     void infoAlsoAsksASentinel() {
         cluster.create();
-        assertEquals(0, cluster.run("", "info", cluster.sentinel.address().display()));
+        assertEquals(0, cluster.run("", "info", cluster.sentinel.address().displayText()));
         assertTrue(cluster.screen.contains("shard-1"), cluster.screen);
     }
 
@@ -66,8 +66,8 @@ class ClusterCliTest {
                             "",
                             "info",
                             "--sentinels",
-                            behind.address().display() + ","
-                                    + cluster.sentinel.address().display()));
+                            behind.address().displayText() + ","
+                                    + cluster.sentinel.address().displayText()));
         }
         assertTrue(cluster.screen.contains("shard-1"), cluster.screen);
     }
@@ -182,7 +182,7 @@ class ClusterCliTest {
                         "failover",
                         "ccc",
                         "--sentinels",
-                        cluster.sentinel.address().display()));
+                        cluster.sentinel.address().displayText()));
         assertTrue(cluster.screen.contains("[OK] " + cluster.at(2) + " is the master now"), cluster.screen);
     }
 
@@ -271,7 +271,7 @@ class ClusterCliTest {
     @Test
     void aSentinelIsRecognizedWithoutACommand() {
         cluster.create();
-        assertEquals(0, cluster.run("", "info", cluster.sentinel.address().display()), () -> cluster.screen);
+        assertEquals(0, cluster.run("", "info", cluster.sentinel.address().displayText()), () -> cluster.screen);
         assertEquals(Set.of(), cluster.sentinel.commands);
     }
 

@@ -153,7 +153,7 @@ class CreateCommandTest {
         assertEquals(
                 1,
                 cluster.run(
-                        "", "check", "--sentinels", cluster.sentinel.address().display()),
+                        "", "check", "--sentinels", cluster.sentinel.address().displayText()),
                 () -> cluster.screen);
         assertTrue(cluster.screen.contains("[ERR] shard-1: a failover is impossible"), cluster.screen);
     }

@@ -33,7 +33,7 @@ final class FakeCluster implements AutoCloseable {
             sentinel.onProposal = this::applyCreation;
             for (char digit : "abcd".toCharArray()) {
                 var node = new FakeNode(digit);
-                node.sentinels = sentinel.address().display();
+                node.sentinels = sentinel.address().displayText();
                 nodes.add(node);
             }
         } catch (IOException e) {
@@ -55,7 +55,7 @@ final class FakeCluster implements AutoCloseable {
     }
 
     String at(int node) {
-        return nodes.get(node).address().display();
+        return nodes.get(node).address().displayText();
     }
 
     /// Creates two shards: nodes 0 and 1 are masters, 2 and 3 their replicas.

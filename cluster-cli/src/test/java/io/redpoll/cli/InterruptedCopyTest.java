@@ -33,7 +33,7 @@ class InterruptedCopyTest {
     private final CountDownLatch end = new CountDownLatch(1);
 
     InterruptedCopyTest() throws IOException {
-        node.sentinels = sentinel.address().display();
+        node.sentinels = sentinel.address().displayText();
         node.onCommand = words -> {
             try {
                 end.await();
@@ -98,7 +98,7 @@ class InterruptedCopyTest {
                 "1000",
                 "--to",
                 directory.toString(),
-                node.address().display());
+                node.address().displayText());
     }
 
     @Test
@@ -109,10 +109,10 @@ class InterruptedCopyTest {
             interrupt(
                     "import",
                     "--from",
-                    "redis://" + node.address().display(),
+                    "redis://" + node.address().displayText(),
                     "--work-dir",
                     directory.toString(),
-                    target.address().display());
+                    target.address().displayText());
         }
     }
 }

@@ -153,7 +153,7 @@ class MembershipCommandsTest {
             cluster.sentinel.map = cluster.sentinel.map.toBuilder()
                     .setNodes(0, cluster.sentinel.map.getNodes(0).toBuilder().setPort(off.getLocalPort()))
                     .build();
-            var sentinels = cluster.sentinel.address().display();
+            var sentinels = cluster.sentinel.address().displayText();
             int code = assertTimeout(
                     Duration.ofSeconds(30),
                     () -> cluster.run("", "replace", "aaa", cluster.at(2), "--sentinels", sentinels));

@@ -98,7 +98,7 @@ class RebalanceInterruptionTest {
     void makeCluster() {
         sentinel.map = map("0-8191 8192-16383 -");
         for (var master : List.of(first, second, third)) {
-            master.node.sentinels = sentinel.address().display();
+            master.node.sentinels = sentinel.address().displayText();
         }
     }
 
@@ -141,7 +141,7 @@ class RebalanceInterruptionTest {
         int code = ClusterCli.run(
                 new Terminal(writer, writer, new StringReader(""), false),
                 "rebalance",
-                address().display(),
+                address().displayText(),
                 "--yes");
         screen = out.toString();
         return code;
@@ -202,7 +202,7 @@ class RebalanceInterruptionTest {
                         System.getProperty("java.class.path"),
                         ClusterCli.class.getName(),
                         "rebalance",
-                        address().display(),
+                        address().displayText(),
                         "--yes")
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)

@@ -220,7 +220,7 @@ public final class Node implements AutoCloseable {
         maintenance.defragmenter.start();
         persistence.saver().loaded();
         periodicTasks.start();
-        peers.server.offer(peerServices().toArray(BindableService[]::new));
+        peers.server.offerServices(peerServices().toArray(BindableService[]::new));
         if (cluster != null) {
             cluster.meetService().start();
         }

@@ -26,8 +26,8 @@ public final class TestPeer implements AutoCloseable {
     /// @param user empty for the default user
     public TestPeer(int port, String user, String password) {
         channel = PeerChannels.anonymous()
-                .as(new PeerLogin(user, password, "the test's login"))
-                .to("127.0.0.1", port)
+                .withLogin(new PeerLogin(user, password, "the test's login"))
+                .builderFor("127.0.0.1", port)
                 .build();
     }
 

@@ -108,7 +108,7 @@ record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
             group.write(directory);
             assigned.complete(group);
         });
-        var services = server.offer(waiting);
+        var services = server.offerServices(waiting);
         try {
             return assigned.get();
         } catch (ExecutionException impossible) {

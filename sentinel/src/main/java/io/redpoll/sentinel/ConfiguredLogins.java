@@ -19,22 +19,22 @@ final class ConfiguredLogins implements Logins, StateListener {
 
     ConfiguredLogins(SentinelConfig config) {
         this.config = config;
-        this.secret = PeerLogin.ofSecret(config.ownSecret());
+        this.secret = PeerLogin.ofClusterSecret(config.ownSecret());
     }
 
     @Override
     public PeerLogin atSentinels() {
         return orSecret(
                 new PeerLogin(config.peerUser(), config.peerPassword(), "sentinel sentinel-user and sentinel-pass")
-                        .or(ownPassword()));
+                        .withFallback(ownPassword()));
     }
 
     @Override
     public PeerLogin atCluster() {
         var everyShard = ControlState.EVERY_SHARD;
         return orSecret(login(everyShard, agreed)
-                .or(login(everyShard, config.settings(everyShard)))
-                .or(ownPassword()));
+                .withFallback(login(everyShard, config.settings(everyShard)))
+                .withFallback(ownPassword()));
     }
 
     @Override
@@ -42,7 +42,7 @@ final class ConfiguredLogins implements Logins, StateListener {
         var own = login(
                 shard.name(), shard.directives().authUser(), shard.directives().authPass());
         if (shard.plain()) {
-            return own.or(secret);
+            return own.withFallback(secret);
         }
         return own.password().isEmpty() ? atCluster() : orSecret(own);
     }

@@ -123,7 +123,7 @@ public final class ControlPlane implements AutoCloseable {
         membership = new Membership(
                 this::entry, initial, group, channels, discovery, events, () -> offerControl(server), onJoined);
         group.listen(membership);
-        services.add(server.offer(new PeersService(id, group, channels, this::opinions, control::newNodes)));
+        services.add(server.offerServices(new PeersService(id, group, channels, this::opinions, control::newNodes)));
         channels.leases(supervisors.leases());
         channels.onHandOverRequest(control::handOver);
         channels.loop().execute(this::tick);
@@ -146,7 +146,7 @@ public final class ControlPlane implements AutoCloseable {
     /// Until now, nodes and tools were refused, so that they ask a sentinel that has a group.
     private void offerControl(PeerServer server) {
         group.listen(new SentinelRemoval(group, id, events));
-        services.add(server.offer(attachment, control));
+        services.add(server.offerServices(attachment, control));
     }
 
     /// Reads the data directory, or founds a group of one with the configured masters. Waits for no other sentinel.

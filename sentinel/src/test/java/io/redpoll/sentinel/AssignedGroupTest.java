@@ -96,7 +96,8 @@ class AssignedGroupTest {
 
     private void whileWaiting(Operator operator) throws Exception {
         var self = new HostAndPort("127.0.0.1", Ports.take());
-        var channel = PeerChannels.anonymous().to(self.host(), self.port()).build();
+        var channel =
+                PeerChannels.anonymous().builderFor(self.host(), self.port()).build();
         try (var port = new PeerPort(self)) {
             var events = new Events(new SentinelLog(System.out, Clock.systemUTC()));
             var waiting =

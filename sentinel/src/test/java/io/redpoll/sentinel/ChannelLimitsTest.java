@@ -63,7 +63,7 @@ class ChannelLimitsTest {
     @Test
     void deniedCheckEndsItsChannelAndTheNextCheckGetsANewOne() throws Exception {
         try (var port = new PeerPort(master)) {
-            port.server().offer(new PeersGrpc.PeersImplBase() {
+            port.server().offerServices(new PeersGrpc.PeersImplBase() {
                 @Override
                 public StreamObserver<OpinionsRequest> opinions(StreamObserver<OpinionsReply> replies) {
                     replies.onError(Status.PERMISSION_DENIED.asRuntimeException());

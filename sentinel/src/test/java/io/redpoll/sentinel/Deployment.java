@@ -149,7 +149,7 @@ final class Deployment implements AutoCloseable {
 
     /// What a sentinel tells other sentinels about its group.
     static GroupReply group(int port) {
-        var channel = PeerChannels.anonymous().to("127.0.0.1", port).build();
+        var channel = PeerChannels.anonymous().builderFor("127.0.0.1", port).build();
         try {
             return PeersGrpc.newBlockingStub(channel).group(GroupRequest.getDefaultInstance());
         } finally {

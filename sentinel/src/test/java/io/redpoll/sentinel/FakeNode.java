@@ -107,7 +107,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         masterId = "";
         missedMaster = true;
         port = new PeerPort(new HostAndPort(entry.getHost(), entry.getPort()), this::answer);
-        var ignored = port.server().offer(this);
+        var ignored = port.server().offerServices(this);
     }
 
     private String answer(String command) {

@@ -58,7 +58,7 @@ class MeetOrderTest {
     }
 
     private static boolean stopSentinelAndDisconnect(int node) throws InterruptedException {
-        var channel = PeerChannels.anonymous().to("127.0.0.1", node).build();
+        var channel = PeerChannels.anonymous().builderFor("127.0.0.1", node).build();
         try {
             var map = ControlGrpc.newBlockingV2Stub(channel).getMap(GetMapRequest.getDefaultInstance());
             var request = DissolveRequest.newBuilder().setMapChecksum(MapChanges.checksum(map));

@@ -118,7 +118,9 @@ final class ScaleBenchmark {
     }
 
     private NettyChannelBuilder channelTo(HostAndPort sentinel) {
-        return PeerChannels.anonymous().to(sentinel.host(), sentinel.port()).intercept(sharedReplies);
+        return PeerChannels.anonymous()
+                .builderFor(sentinel.host(), sentinel.port())
+                .intercept(sharedReplies);
     }
 
     /// Parses equal replies, and applies equal changes of the map, only once. Real nodes do that on machines of their

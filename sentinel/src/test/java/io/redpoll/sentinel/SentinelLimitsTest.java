@@ -135,7 +135,7 @@ class SentinelLimitsTest {
 
     @Test
     void clusterOfTooManyNodesIsRefusedBeforeTheyAreAsked() {
-        var channel = PeerChannels.anonymous().to("127.0.0.1", port).build();
+        var channel = PeerChannels.anonymous().builderFor("127.0.0.1", port).build();
         try {
             var nodes = Collections.nCopies(StateLimits.PROCESS.nodesMax(), NodeEntry.getDefaultInstance());
             var create =

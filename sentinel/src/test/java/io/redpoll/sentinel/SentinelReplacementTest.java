@@ -114,7 +114,7 @@ class SentinelReplacementTest {
         int replica = all.replicaOf(master, "");
         Deployment.await(replica, "INFO replication", "master_link_status:up");
         ask(master, "SET key value");
-        var channel = PeerChannels.anonymous().to("127.0.0.1", master).build();
+        var channel = PeerChannels.anonymous().builderFor("127.0.0.1", master).build();
         try {
             var promise = PromiseRequest.newBuilder().setEpoch(2).setCoordinator("lost");
             assertTrue(

@@ -115,8 +115,8 @@ class SentinelServerTest {
 
     private void assertAllows(String user, String password, Set<String> allowed) {
         var channel = PeerChannels.anonymous()
-                .as(new PeerLogin(user, password, "the test's login"))
-                .to("127.0.0.1", port)
+                .withLogin(new PeerLogin(user, password, "the test's login"))
+                .builderFor("127.0.0.1", port)
                 .build();
         try {
             assertEquals(List.of(), GrpcMethods.findAccessViolations(channel, allowed, PeerErrors::isDenied), user);

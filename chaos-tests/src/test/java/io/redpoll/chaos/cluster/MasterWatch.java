@@ -22,9 +22,9 @@ public final class MasterWatch implements AutoCloseable {
     private volatile boolean closed;
 
     public MasterWatch(List<ClusterServer> nodes) {
-        var peers = PeerChannels.anonymous().as(PeerLogin.ofSecret(ClusterUnderTest.SECRET));
+        var peers = PeerChannels.anonymous().withLogin(PeerLogin.ofClusterSecret(ClusterUnderTest.SECRET));
         for (var node : nodes) {
-            var channel = peers.to(node.host(), node.port()).build();
+            var channel = peers.builderFor(node.host(), node.port()).build();
             channels.add(channel);
             threads.add(Thread.ofPlatform().daemon().name("watch " + node).start(() -> watch(channel)));
         }

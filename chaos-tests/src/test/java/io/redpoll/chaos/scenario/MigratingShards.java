@@ -32,7 +32,7 @@ record MigratingShards(ClusterUnderTest cluster) {
     record Move(ClusterServer source, ClusterServer target, BitSet slots) {
         void begin() throws IOException {
             var command = new ArrayList<>(List.of("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"));
-            for (var range : SlotRanges.ranges(slots)) {
+            for (var range : SlotRanges.fromBitSet(slots)) {
                 command.add(Integer.toString(range.getFirst()));
                 command.add(Integer.toString(range.getLast()));
             }

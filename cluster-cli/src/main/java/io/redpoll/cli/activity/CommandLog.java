@@ -55,7 +55,7 @@ public final class CommandLog {
             String clientName) {
         public ObjectNode json() {
             return Json.object()
-                    .put("node", node.display())
+                    .put("node", node.displayText())
                     .put("time", atSeconds)
                     .put(reason.unit, amount)
                     .put("command", command)
@@ -120,7 +120,7 @@ public final class CommandLog {
                         .map(word -> word.getBytes(US_ASCII))
                         .toList());
         if (!(reply instanceof List<?> entries)) {
-            throw new OperatorException(resp.address().display() + " does not show its log of commands: " + reply);
+            throw new OperatorException(resp.address().displayText() + " does not show its log of commands: " + reply);
         }
         for (var each : entries) {
             if (each instanceof List<?> fields

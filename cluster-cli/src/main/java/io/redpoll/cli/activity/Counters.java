@@ -64,7 +64,7 @@ public record Counters(
         words.addAll(List.of(sections));
         var reply = String.valueOf(node.call(words));
         if (reply.startsWith("(error)")) {
-            throw new OperatorException(node.address().display() + ": " + reply.substring("(error) ".length()));
+            throw new OperatorException(node.address().displayText() + ": " + reply.substring("(error) ".length()));
         }
         var fields = new HashMap<String, String>();
         for (var line : reply.split("\r\n", -1)) {

@@ -91,7 +91,7 @@ public final class HotKeys {
     private static void require(ServerConnection resp, String command) {
         var reply = String.valueOf(resp.call(List.of(command.split(" ", -1))));
         if (reply.startsWith("(error)")) {
-            throw new OperatorException(resp.address().display() + ": " + reply.substring("(error) ".length()));
+            throw new OperatorException(resp.address().displayText() + ": " + reply.substring("(error) ".length()));
         }
     }
 

@@ -126,7 +126,7 @@ public final class KeyScan {
                 if (!(reply instanceof List<?> parts
                         && parts.getFirst() instanceof byte[] next
                         && parts.getLast() instanceof List<?> keys)) {
-                    throw new OperatorException(node.display() + " refused to list its keys: " + reply);
+                    throw new OperatorException(node.displayText() + " refused to list its keys: " + reply);
                 }
                 measure(resp, keys.stream().map(key -> (byte[]) key).toList());
                 cursor = next;
@@ -156,7 +156,7 @@ public final class KeyScan {
                     refused.incrementAndGet();
                     continue;
                 }
-                throw new OperatorException(resp.address().display() + ": " + refusal.replace("(error) ", ""));
+                throw new OperatorException(resp.address().displayText() + ": " + refusal.replace("(error) ", ""));
             }
             if (replies.get(i) instanceof Long amount && amount >= 0) {
                 long rank = order == Order.LARGEST ? amount : -amount;

@@ -102,7 +102,7 @@ public final class KeysCommand implements Callable<Integer> {
         var table = new TextTable(">" + unit, "node", "key");
         keys.forEach(key -> table.row(
                 "%.1f".formatted(key.cost() / divisor),
-                key.node().display(),
+                key.node().displayText(),
                 key.key().shown()));
         table.print(terminal);
     }
@@ -117,7 +117,7 @@ public final class KeysCommand implements Callable<Integer> {
                 .forEach(key -> table.row(
                         Terminal.figure(key.bytes()),
                         key.type(),
-                        key.node().display(),
+                        key.node().displayText(),
                         key.key().shown()));
         table.print(terminal);
         found.silent().warn(terminal);
@@ -140,7 +140,7 @@ public final class KeysCommand implements Callable<Integer> {
         keys.forEach(key -> to.addObject()
                 .put("key", key.key().shown())
                 .put("id", key.key().id())
-                .put("node", key.node().display())
+                .put("node", key.node().displayText())
                 .put(unit, key.cost()));
     }
 
@@ -157,7 +157,7 @@ public final class KeysCommand implements Callable<Integer> {
             var json = list.addObject()
                     .put("key", key.key().shown())
                     .put("id", key.key().id())
-                    .put("node", key.node().display())
+                    .put("node", key.node().displayText())
                     .put("type", key.type())
                     .put("bytes", key.bytes())
                     .put("ttlMs", key.ttlMs());

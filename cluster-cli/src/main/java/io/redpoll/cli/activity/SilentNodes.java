@@ -19,12 +19,12 @@ public record SilentNodes(List<HostAndPort> addresses) {
             terminal.line("%s incomplete, because these nodes do not answer: %s"
                     .formatted(
                             terminal.styled(Style.DOUBTFUL, "[WARN]"),
-                            addresses.stream().map(HostAndPort::display).collect(Collectors.joining(", "))));
+                            addresses.stream().map(HostAndPort::displayText).collect(Collectors.joining(", "))));
         }
     }
 
     public void addTo(ObjectNode json) {
         var list = json.putArray("silent");
-        addresses.forEach(node -> list.add(node.display()));
+        addresses.forEach(node -> list.add(node.displayText()));
     }
 }

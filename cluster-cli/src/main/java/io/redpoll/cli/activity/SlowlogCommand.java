@@ -47,7 +47,7 @@ public final class SlowlogCommand implements Callable<Integer> {
                 found.entries()
                         .forEach(entry -> table.row(
                                 Instant.ofEpochSecond(entry.atSeconds()),
-                                entry.node().display(),
+                                entry.node().displayText(),
                                 "%.1f".formatted(entry.amount() / 1e3),
                                 entry.client(),
                                 entry.command()));

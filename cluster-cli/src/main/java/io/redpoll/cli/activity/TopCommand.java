@@ -103,7 +103,7 @@ public final class TopCommand implements Callable<Integer> {
             var activity = activities.get(node.getId());
             if (activity == null) {
                 table.row(
-                        HostAndPort.of(node).display(),
+                        HostAndPort.of(node).displayText(),
                         terminal.styled(Style.BAD, "down"),
                         "",
                         "",
@@ -114,7 +114,7 @@ public final class TopCommand implements Callable<Integer> {
                         "",
                         "");
             } else {
-                table.row(cells(HostAndPort.of(node).display(), role(view, node), activity));
+                table.row(cells(HostAndPort.of(node).displayText(), role(view, node), activity));
                 sum = sum.plus(activity);
             }
         }
@@ -151,7 +151,7 @@ public final class TopCommand implements Callable<Integer> {
         var nodes = root.putArray("nodes");
         for (var node : view.map().getNodesList()) {
             var entry = nodes.addObject()
-                    .put("address", HostAndPort.of(node).display())
+                    .put("address", HostAndPort.of(node).displayText())
                     .put("role", role(view, node));
             var activity = activities.get(node.getId());
             entry.put("answers", activity != null && activity.isKnown());

@@ -295,7 +295,7 @@ public final class BackupCommand implements Callable<Integer> {
         return new BackupManifest.Shard(
                 cut.getShardId(),
                 cut.getNodeId(),
-                SlotRanges.text(shard.entry.getSlotsList()),
+                SlotRanges.format(shard.entry.getSlotsList()),
                 cut.getPosition().getEpoch(),
                 cut.getPosition().getOffset(),
                 cut.getTimeMs(),

@@ -57,7 +57,7 @@ record BackupManifest(int format, String software, String created, long mapVersi
                 copies.or(SlotRanges.of(transfer.getSlotsList()));
             }
         }
-        return SlotRanges.text(SlotRanges.ranges(copies));
+        return SlotRanges.format(SlotRanges.fromBitSet(copies));
     }
 
     long keys() {

@@ -67,7 +67,7 @@ final class ShardSnapshotCall implements AutoCloseable {
     }
 
     private OperatorException unexpected() {
-        return new OperatorException(master.display() + " sent an unexpected reply");
+        return new OperatorException(master.displayText() + " sent an unexpected reply");
     }
 
     /// Cancels the call to the node if it is still running.
@@ -105,8 +105,8 @@ final class ShardSnapshotCall implements AutoCloseable {
                 }
                 throw new OperatorException(
                         next == null
-                                ? master.display() + " does not answer in time"
-                                : master.display() + " has cancelled: " + next);
+                                ? master.displayText() + " does not answer in time"
+                                : master.displayText() + " has cancelled: " + next);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new OperatorException("interrupted");

@@ -57,7 +57,7 @@ final class WritePause implements AutoCloseable {
         for (var master : masters) {
             var reply = master.replies(1).getFirst();
             if (!"OK".equals(reply)) {
-                throw new OperatorException(master.address().display() + " does not pause writes: " + reply);
+                throw new OperatorException(master.address().displayText() + " does not pause writes: " + reply);
             }
         }
     }

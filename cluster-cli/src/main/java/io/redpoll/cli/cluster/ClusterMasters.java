@@ -39,7 +39,7 @@ public final class ClusterMasters {
         }
         if (all.cardinality() < HashSlot.COUNT) {
             throw new OperatorException("the cluster of %s serves only %d of 16384 slots: repair it first"
-                    .formatted(asked.address().display(), all.cardinality()));
+                    .formatted(asked.address().displayText(), all.cardinality()));
         }
         return masters;
     }

@@ -116,7 +116,7 @@ public final class ClusterOptions {
         }
         if (!status.getClusterEnabled()) {
             throw new OperatorException(
-                    process.display() + " runs without a cluster: start it with --cluster-enabled yes");
+                    process.displayText() + " runs without a cluster: start it with --cluster-enabled yes");
         }
         try (var resp = new ServerConnection(process, credentials)) {
             var configured = Sentinels.knownBy(resp);
@@ -142,7 +142,7 @@ public final class ClusterOptions {
                 failure = RpcChannels.reason(asNode).contains("is a sentinel") ? e : asNode;
             }
         }
-        throw new OperatorException(process.display() + " " + RpcChannels.failure(failure)
+        throw new OperatorException(process.displayText() + " " + RpcChannels.failure(failure)
                 + (PeerErrors.isDenied(failure) ? "" : OTHER_NODE_HINT));
     }
 

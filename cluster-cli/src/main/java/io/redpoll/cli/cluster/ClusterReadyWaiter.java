@@ -125,8 +125,8 @@ public final class ClusterReadyWaiter {
 
         String text(ClusterView view) {
             var nodes = new ArrayList<String>();
-            masters.forEach(id -> nodes.add("master " + view.address(id).display()));
-            replicas.forEach(id -> nodes.add("replica " + view.address(id).display()));
+            masters.forEach(id -> nodes.add("master " + view.address(id).displayText()));
+            replicas.forEach(id -> nodes.add("replica " + view.address(id).displayText()));
             return String.join(", ", nodes);
         }
     }

@@ -137,7 +137,7 @@ public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map
     /// Finds a node by its address, its id or the beginning of its id.
     public NodeEntry find(String text) {
         var found = map.getNodesList().stream()
-                .filter(node -> HostAndPort.of(node).display().equals(text)
+                .filter(node -> HostAndPort.of(node).displayText().equals(text)
                         || (node.getHostname() + ":" + node.getPort()).equals(text)
                         || node.getId().startsWith(text))
                 .toList();

@@ -37,7 +37,7 @@ public final class EmbeddedGroupCheck {
                     .getSentinelsCount();
             if (known < Math.min(map.getSentinelsCount(), EmbeddedSentinel.FAULT_TOLERANT_COUNT)) {
                 problems.add("node %s knows only %d of %d sentinels"
-                        .formatted(HostAndPort.of(node).display(), known, map.getSentinelsCount()));
+                        .formatted(HostAndPort.of(node).displayText(), known, map.getSentinelsCount()));
             }
             return true;
         });

@@ -286,7 +286,7 @@ public final class Sentinels {
             channels.remember(map.getNodesList());
             return credentials.tls() == null ? map : withTlsPorts(map);
         } catch (StatusRuntimeException e) {
-            var text = "sentinel " + sentinel.display() + " " + RpcChannels.failure(e);
+            var text = "sentinel " + sentinel.displayText() + " " + RpcChannels.failure(e);
             throw PeerErrors.isDenied(e) ? new OperatorException(text) : new NoAnswerException(text);
         }
     }
@@ -341,9 +341,9 @@ public final class Sentinels {
             try {
                 return request.apply(control(sentinel, seconds));
             } catch (StatusRuntimeException e) {
-                silent.add(sentinel.display() + ": " + RpcChannels.reason(e));
+                silent.add(sentinel.displayText() + ": " + RpcChannels.reason(e));
                 if (e.getStatus().getCode() != Status.Code.UNAVAILABLE && !PeerErrors.isDenied(e)) {
-                    throw new OperatorException("sentinel " + sentinel.display() + " gave no result: "
+                    throw new OperatorException("sentinel " + sentinel.displayText() + " gave no result: "
                             + RpcChannels.reason(e) + "; cluster-cli info shows whether anything was changed");
                 }
             }

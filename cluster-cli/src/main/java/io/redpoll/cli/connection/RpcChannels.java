@@ -28,7 +28,7 @@ public final class RpcChannels implements AutoCloseable {
         isEncrypted = credentials.tls() != null;
         var nodeLogin = credentials.nodeLogin();
         sentinelLogin = credentials.sentinelLogin();
-        peers = new PeerChannels(() -> nodeLogin, credentials::tls).unbounded();
+        peers = new PeerChannels(() -> nodeLogin, credentials::tls).withoutMemoryLimits();
     }
 
     /// The channel to a node.
@@ -45,8 +45,8 @@ public final class RpcChannels implements AutoCloseable {
     private ManagedChannel to(Endpoint endpoint) {
         return open.computeIfAbsent(
                 endpoint,
-                _ -> peers.as(endpoint.login)
-                        .to(endpoint.address.host(), endpoint.address.port())
+                _ -> peers.withLogin(endpoint.login)
+                        .builderFor(endpoint.address.host(), endpoint.address.port())
                         .build());
     }
 
@@ -63,7 +63,7 @@ public final class RpcChannels implements AutoCloseable {
 
     /// The reason of a failure, as a text for people.
     public static String reason(StatusRuntimeException e) {
-        return withOptions(PeerErrors.reason(e));
+        return withOptions(PeerErrors.describe(e));
     }
 
     /// Replaces the directives that a server would have to change with the options of this tool.

@@ -101,7 +101,7 @@ public final class ServerConnection implements AutoCloseable {
         if (password != null) {
             send(encoded(user == null ? List.of("AUTH", password) : List.of("AUTH", user, password)));
             requireReplies(1, (error, _) -> {
-                throw new OperatorException(address.display() + ": " + error);
+                throw new OperatorException(address.displayText() + ": " + error);
             });
         }
     }
@@ -187,7 +187,7 @@ public final class ServerConnection implements AutoCloseable {
                 if (isBroken) {
                     throw new IOException("attempting to read from a broken connection.");
                 }
-                replies.add(client.replies().readWhole());
+                replies.add(client.replyReader().readWhole());
             }
             return replies;
         } catch (IOException e) {
@@ -217,7 +217,7 @@ public final class ServerConnection implements AutoCloseable {
 
     private void applyTimeout(int ms) {
         try {
-            client.timeoutMs(ms);
+            client.setTimeoutMs(ms);
         } catch (IOException e) {
             throw unreachable(e);
         }
@@ -264,7 +264,7 @@ public final class ServerConnection implements AutoCloseable {
             root = root.getCause() != null ? root.getCause() : root.getSuppressed()[0];
         }
         var reason = e instanceof EOFException ? "unexpected end of stream." : String.valueOf(root.getMessage());
-        return new NoAnswerException(address.display() + " does not answer: " + reason.toLowerCase(Locale.ROOT));
+        return new NoAnswerException(address.displayText() + " does not answer: " + reason.toLowerCase(Locale.ROOT));
     }
 
     @Override

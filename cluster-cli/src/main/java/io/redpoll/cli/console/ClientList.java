@@ -142,7 +142,9 @@ final class ClientList {
                     .put("user", application.user)
                     .put(
                             "node",
-                            row.nodes.size() == 1 ? row.nodes.iterator().next().display() : row.nodes.size() + " nodes")
+                            row.nodes.size() == 1
+                                    ? row.nodes.iterator().next().displayText()
+                                    : row.nodes.size() + " nodes")
                     .put("connections", row.connections)
                     .put("commands", row.commands)
                     .put("bytesIn", row.bytesIn)

@@ -245,7 +245,7 @@ final class ClusterMonitor implements AutoCloseable {
         json.set("failovers", failovers.json());
         json.put("since", sinceMs);
         var addresses = json.putArray("sentinels");
-        sentinels.addresses().forEach(sentinel -> addresses.add(sentinel.display()));
+        sentinels.addresses().forEach(sentinel -> addresses.add(sentinel.displayText()));
         return json;
     }
 

@@ -50,7 +50,7 @@ final class CommandLine {
         var node = chosen.isEmpty()
                 ? nodeOfKey(words)
                 : HostAndPort.of(session.monitor.view().find(chosen));
-        var result = Json.object().put("node", node.display());
+        var result = Json.object().put("node", node.displayText());
         var warning = rules.warning();
         return warning == null || body.path("confirmed").asBoolean(false)
                 ? send(node, rules.name(), words, result)
@@ -110,18 +110,18 @@ final class CommandLine {
     private JsonNode send(HostAndPort node, String command, List<byte[]> words, ObjectNode result) {
         try (var resp = new ServerConnection(node, session.credentials, TIMEOUT_SECONDS * 1000)) {
             resp.call(List.of("READONLY")); // so that a replica serves reads
-            var reader = resp.handOver(words.toArray(byte[][]::new)).replies();
+            var reader = resp.handOver(words.toArray(byte[][]::new)).replyReader();
             var received = reader.readAtMost(REPLY_BYTES_MAX);
             var reply = isReadOnly ? PasswordHashes.hide(command, received) : received;
             return result.put("reply", ReplyText.of(reply))
                     .put("failed", reply instanceof ReplyReader.Status status && status.isError())
-                    .put("cut", reader.isCut());
+                    .put("cut", reader.isTruncated());
         } catch (SocketTimeoutException e) {
             throw new OperatorException(
                     "no reply from %s within %d s. A command that waits for data is cancelled; any other may still be running"
-                            .formatted(node.display(), TIMEOUT_SECONDS));
+                            .formatted(node.displayText(), TIMEOUT_SECONDS));
         } catch (IOException e) {
-            throw new OperatorException("no reply from %s: %s".formatted(node.display(), e.getMessage()));
+            throw new OperatorException("no reply from %s: %s".formatted(node.displayText(), e.getMessage()));
         }
     }
 }

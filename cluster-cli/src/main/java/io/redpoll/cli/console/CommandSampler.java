@@ -93,8 +93,8 @@ final class CommandSampler {
     private Duration readSample(HostAndPort node, int perSecond, long endNs) throws IOException {
         try (var resp = new ServerConnection(node, session.credentials)) {
             var client = resp.handOver(List.of("MONITOR"));
-            client.timeoutMs(READ_TIMEOUT_MS);
-            var replies = client.replies();
+            client.setTimeoutMs(READ_TIMEOUT_MS);
+            var replies = client.replyReader();
             long beganNs = System.nanoTime();
             int count = 0;
             while (System.nanoTime() - endNs < 0 && !Thread.currentThread().isInterrupted()) {
@@ -124,9 +124,9 @@ final class CommandSampler {
             return line.matches()
                     && unsent.offer(Json.object()
                             .put("time", Double.parseDouble(line.group(1)))
-                            .put("node", node.display())
+                            .put("node", node.displayText())
                             .put("client", line.group(2))
-                            .put("command", line.group(3) + (replies.isCut() ? "…" : "")));
+                            .put("command", line.group(3) + (replies.isTruncated() ? "…" : "")));
         } catch (SocketTimeoutException idle) {
             return false;
         }

@@ -73,8 +73,8 @@ final class Failovers {
                 latest.addFirst(new Failover(
                         nowMs,
                         shard.getName(),
-                        view.address(former).display(),
-                        view.address(shard.getMaster()).display(),
+                        view.address(former).displayText(),
+                        view.address(shard.getMaster()).displayText(),
                         TimeUnit.NANOSECONDS.toMillis(nowNs - (since == null ? beforeNs : since)),
                         new Loss(former, undoneByMaster.getOrDefault(former, 0L))));
                 if (latest.size() > COUNT_MAX) {

@@ -140,7 +140,7 @@ final class KeyBrowser {
         var key = KeyName.ofId(id);
         try (var resp = new ServerConnection(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
             var root = summary(resp, key);
-            root.put("node", resp.address().display());
+            root.put("node", resp.address().displayText());
             switch (root.get("type").asString()) {
                 case NO_ACCESS -> throw new OperatorException("this user has no access to the key");
                 case "none" -> throw new OperatorException("the key does not exist any more");

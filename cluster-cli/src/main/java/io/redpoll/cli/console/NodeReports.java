@@ -65,13 +65,14 @@ final class NodeReports {
     /// Uses another connection, because there may be millions of channels, and the rest of the reply is not read.
     private static List<?> channels(Session session, HostAndPort node, String subcommand) {
         try (var resp = new ServerConnection(node, session.credentials)) {
-            var reply = resp.handOver(List.of("PUBSUB", subcommand)).replies().readAtMost(CHANNELS_BYTES_MAX);
+            var reply =
+                    resp.handOver(List.of("PUBSUB", subcommand)).replyReader().readAtMost(CHANNELS_BYTES_MAX);
             if (reply instanceof ReplyReader.Status refusal) {
                 throw new OperatorException(ReplyText.shown(refusal));
             }
             return list(reply);
         } catch (IOException e) {
-            throw new NoAnswerException(node.display() + " does not answer: " + e.getMessage());
+            throw new NoAnswerException(node.displayText() + " does not answer: " + e.getMessage());
         }
     }
 
@@ -99,7 +100,7 @@ final class NodeReports {
         var reply =
                 resp.call(List.of("CLUSTER", "SLOT-STATS", "ORDERBY", metric, "LIMIT", Integer.toString(SLOTS_MAX)));
         if (reply instanceof String refusal && refusal.contains("sort metric")) {
-            throw new OperatorException(resp.address().display()
+            throw new OperatorException(resp.address().displayText()
                     + " counts only the keys of its slots. To measure their load, run CONFIG SET"
                     + " cluster-slot-stats-enabled yes on every node");
         }
@@ -131,7 +132,7 @@ final class NodeReports {
             if (view.status(id) != null) {
                 try (var resp = new ServerConnection(node, session.credentials)) {
                     return report.apply(resp).stream()
-                            .map(row -> row.put("node", node.display()))
+                            .map(row -> row.put("node", node.displayText()))
                             .toList();
                 } catch (NoAnswerException e) {
                     // The result names this node as silent.

@@ -58,7 +58,7 @@ final class CommandReplay implements AutoCloseable {
             }
             if (reader.error() != null) {
                 throw new OperatorException(
-                        link.master().display() + " sent data that is not a command: " + reader.error());
+                        link.master().displayText() + " sent data that is not a command: " + reader.error());
             }
             buffer.skipBytes((int) (next - first));
             consumed += next - first;
@@ -74,7 +74,7 @@ final class CommandReplay implements AutoCloseable {
     private int read() {
         buffer.discardReadBytes();
         if (buffer.readableBytes() > COMMAND_BYTES_MAX) {
-            throw new OperatorException(link.master().display() + " sent a command of more than 1 GB");
+            throw new OperatorException(link.master().displayText() + " sent a command of more than 1 GB");
         }
         buffer.ensureWritable(PART_BYTES);
         try {

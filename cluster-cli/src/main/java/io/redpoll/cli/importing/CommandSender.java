@@ -61,7 +61,7 @@ final class CommandSender {
 
         @Override
         public int count() {
-            return requests.arguments(request);
+            return requests.argumentCount(request);
         }
 
         @Override
@@ -177,7 +177,7 @@ final class CommandSender {
 
     private static List<Integer> databasesInUse(Pipeline master) {
         if (!(master.ask(words("INFO", "keyspace")) instanceof byte[] info)) {
-            throw new OperatorException(master.address().display() + " does not list its databases");
+            throw new OperatorException(master.address().displayText() + " does not list its databases");
         }
         return DATABASE.matcher(new String(info, StandardCharsets.US_ASCII))
                 .results()
@@ -194,7 +194,7 @@ final class CommandSender {
                     && reply.size() == 2
                     && reply.get(0) instanceof byte[] next
                     && reply.get(1) instanceof List<?> keys)) {
-                throw new OperatorException(master.address().display() + " does not list its keys");
+                throw new OperatorException(master.address().displayText() + " does not list its keys");
             }
             cursor = next;
             for (var each : keys) {

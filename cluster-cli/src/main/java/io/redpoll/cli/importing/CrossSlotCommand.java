@@ -94,7 +94,7 @@ final class CrossSlotCommand {
         var reply = node.ask(words);
         if (reply instanceof String error) {
             throw new OperatorException(
-                    node.address().display() + " refused " + new String(words[0], US_ASCII) + ": " + error);
+                    node.address().displayText() + " refused " + new String(words[0], US_ASCII) + ": " + error);
         }
         return reply;
     }

@@ -137,7 +137,7 @@ public final class ImportCommand implements Callable<Integer> {
                 return TargetMasters.of(ClusterMasters.of(node));
             }
             if (!"master".equals(Sources.info(node, "replication", "role"))) {
-                throw new OperatorException(asked.display() + " is a replica: name its master");
+                throw new OperatorException(asked.displayText() + " is a replica: name its master");
             }
             return TargetMasters.of(asked);
         }
@@ -147,7 +147,7 @@ public final class ImportCommand implements Callable<Integer> {
         long there = 0;
         for (var node : target.nodes()) {
             if (sources.masters().containsKey(node)) {
-                throw new OperatorException(node.display() + " is both the source and the target");
+                throw new OperatorException(node.displayText() + " is both the source and the target");
             }
             try (var client = new ServerConnection(node, credentials)) {
                 there += String.valueOf(client.call(List.of("INFO", "keyspace")))

@@ -37,7 +37,7 @@ final class ImportMode implements AutoCloseable {
         try (var client = new ServerConnection(node, credentials)) {
             var reply = client.call(List.of("CONFIG", "SET", "import-mode", value));
             if (!"OK".equals(reply)) {
-                throw new OperatorException(node.display() + " refused CONFIG SET import-mode: " + reply);
+                throw new OperatorException(node.displayText() + " refused CONFIG SET import-mode: " + reply);
             }
         }
     }

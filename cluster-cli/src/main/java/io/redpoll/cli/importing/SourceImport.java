@@ -75,7 +75,7 @@ final class SourceImport implements AutoCloseable {
             sender.flush();
         } catch (IOException e) {
             throw new OperatorException(
-                    "cannot read the RDB file of " + link.master().display() + ": " + e.getMessage());
+                    "cannot read the RDB file of " + link.master().displayText() + ": " + e.getMessage());
         }
     }
 

@@ -65,11 +65,11 @@ final class SourceLink implements AutoCloseable {
         this.commands = new StreamSpool(directory);
         this.receiving = Thread.ofPlatform()
                 .daemon()
-                .name("commands of " + master.display())
+                .name("commands of " + master.displayText())
                 .unstarted(this::receiveCommands);
         this.acknowledging = Thread.ofPlatform()
                 .daemon()
-                .name("replica of " + master.display())
+                .name("replica of " + master.displayText())
                 .unstarted(this::acknowledge);
     }
 
@@ -92,7 +92,7 @@ final class SourceLink implements AutoCloseable {
         try (var asked = new ServerConnection(master, credentials)) {
             var offset = Sources.info(asked, "replication", "master_repl_offset");
             if (offset == null || !offset.matches("[0-9]{1,18}")) {
-                throw new OperatorException(master.display() + " does not tell its replication offset");
+                throw new OperatorException(master.displayText() + " does not tell its replication offset");
             }
             return Long.parseLong(offset);
         }
@@ -196,9 +196,9 @@ final class SourceLink implements AutoCloseable {
         }
         made.call(List.of("REPLCONF", "version", VALKEY_VERSION)); // Redis refuses this option
         var open = made.handOver(List.of("PSYNC", history, Long.toString(from)));
-        open.timeoutMs(SILENCE_MS_MAX);
+        open.setTimeoutMs(SILENCE_MS_MAX);
         in = open.in();
-        var reply = SnapshotTransfer.line(in);
+        var reply = SnapshotTransfer.readNonEmptyLine(in);
         var words = reply.split(" ", -1);
         if (words[0].equals("+FULLRESYNC")) {
             isHistoryLost = from >= 0;
@@ -250,7 +250,7 @@ final class SourceLink implements AutoCloseable {
     private OperatorException failed(Exception e) {
         return e instanceof OperatorException known
                 ? known
-                : new OperatorException("cannot replicate from " + master.display() + ": " + e.getMessage());
+                : new OperatorException("cannot replicate from " + master.displayText() + ": " + e.getMessage());
     }
 
     private void closeClient() {

@@ -92,9 +92,9 @@ record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
         if (!names.contains(name)) {
             throw new OperatorException("the sentinel %s watches %s: name one of them, as in redis://%s/%s"
                     .formatted(
-                            source.address().display(),
+                            source.address().displayText(),
                             names.isEmpty() ? "no master" : String.join(", ", names),
-                            source.address().display(),
+                            source.address().displayText(),
                             names.isEmpty() ? "NAME" : names.getFirst()));
         }
         if (sentinel.call(List.of("SENTINEL", "GET-MASTER-ADDR-BY-NAME", name)) instanceof List<?> address
@@ -102,7 +102,7 @@ record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
             return AddressParser.parse(address.get(0) + ":" + address.get(1));
         }
         throw new OperatorException(
-                "the sentinel " + source.address().display() + " does not know where " + name + " is");
+                "the sentinel " + source.address().displayText() + " does not know where " + name + " is");
     }
 
     /// A line of INFO; null if the server has no such line.

@@ -102,12 +102,12 @@ public final class AddCommand implements Callable<Integer> {
             Json.print(terminal, Json.object().put("id", id).put("role", master == null ? "master" : "replica"));
         } else if (master == null) {
             terminal.line(
-                    address.display() + " becomes the master of a new shard. It has no slots until you rebalance.");
+                    address.displayText() + " becomes the master of a new shard. It has no slots until you rebalance.");
         } else {
             terminal.line("%s becomes a replica of %s in %s, and copies its data."
                     .formatted(
-                            address.display(),
-                            view.address(master).display(),
+                            address.displayText(),
+                            view.address(master).displayText(),
                             view.requireShardOf(master).getName()));
         }
     }
@@ -125,13 +125,13 @@ public final class AddCommand implements Callable<Integer> {
             terminal.line("%s %s is %s"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
-                            address.display(),
+                            address.displayText(),
                             isMaster
                                     ? "the master of " + name
                                             + (hasSlots ? "" : ", without slots: cluster-cli rebalance gives it some")
                                     : "a replica of "
                                             + view.address(shard == null ? "" : shard.getMaster())
-                                                    .display() + " in " + name));
+                                                    .displayText() + " in " + name));
         }
     }
 }

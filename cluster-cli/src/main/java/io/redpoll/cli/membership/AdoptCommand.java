@@ -83,7 +83,7 @@ public final class AdoptCommand implements Callable<Integer> {
         try {
             maps.add(ClusterView.await(ask(node, channels)).getMap());
         } catch (StatusRuntimeException e) {
-            throw new OperatorException("node " + node.display() + " " + RpcChannels.failure(e));
+            throw new OperatorException("node " + node.displayText() + " " + RpcChannels.failure(e));
         }
         var asked = maps.getFirst().getNodesList().stream()
                 .map(other -> ask(channels.address(other), channels))
@@ -100,7 +100,7 @@ public final class AdoptCommand implements Callable<Integer> {
                 .orElseThrow();
         if (newest.getNodesCount() == 0) {
             throw new OperatorException(
-                    "node " + node.display() + " has no cluster map; name another node of the cluster");
+                    "node " + node.displayText() + " has no cluster map; name another node of the cluster");
         }
         return newest;
     }

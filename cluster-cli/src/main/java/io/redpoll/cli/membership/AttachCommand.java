@@ -110,18 +110,18 @@ public final class AttachCommand implements Callable<Integer> {
         // their former leader would send its log to the same address.
         var others = new ArrayList<>(members);
         for (var sentinel : outside) {
-            report.progress("sentinel " + sentinel.display() + " leaves its former group");
+            report.progress("sentinel " + sentinel.displayText() + " leaves its former group");
             var reply = group.release(sentinel, members);
             if (!reply.getRefusal().isEmpty()) {
                 throw new OperatorException(
-                        "sentinel " + sentinel.display() + " cannot be attached: " + reply.getRefusal());
+                        "sentinel " + sentinel.displayText() + " cannot be attached: " + reply.getRefusal());
             }
             var address = SentinelGroup.address(reply.getSelf());
             known.put(sentinel, address);
             others.add(SentinelGroup.peer(address));
         }
         for (var sentinel : outside) {
-            report.progress("sentinel " + sentinel.display() + " enters the group of the cluster");
+            report.progress("sentinel " + sentinel.displayText() + " enters the group of the cluster");
             group.enter(sentinel, others);
             if (members.size() > 1) { // a group of one member must get two new members at once
                 group.awaitMembers(List.of(Objects.requireNonNull(known.get(sentinel))), map);
@@ -144,7 +144,7 @@ public final class AttachCommand implements Callable<Integer> {
         for (var peer : peers) {
             if (!ids.contains(peer.getId())) {
                 throw new OperatorException(
-                        "sentinel " + SentinelGroup.address(peer).display()
+                        "sentinel " + SentinelGroup.address(peer).displayText()
                                 + " is in a group with some of these: name it, too, or stop all and remove their directories");
             }
         }

@@ -35,9 +35,9 @@ final class AttachmentReport {
         if (options.isJson()) {
             var json = Json.object();
             var now = json.putArray("sentinels");
-            sentinels.forEach(sentinel -> now.add(sentinel.display()));
+            sentinels.forEach(sentinel -> now.add(sentinel.displayText()));
             var results = json.putObject("results");
-            rows.forEach((sentinel, result) -> results.put(sentinel.display(), result));
+            rows.forEach((sentinel, result) -> results.put(sentinel.displayText(), result));
             Json.print(terminal, json);
             return;
         }

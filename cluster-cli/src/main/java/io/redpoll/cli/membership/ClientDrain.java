@@ -32,7 +32,7 @@ final class ClientDrain {
         if (before.isEmpty() && !wasMaster) {
             return;
         }
-        progress.accept("Waiting until clients no longer use " + address.display());
+        progress.accept("Waiting until clients no longer use " + address.displayText());
         for (int period = 0; period < PERIODS_MAX; period++) {
             Pause.of(QUIET_PERIOD);
             var now = redirects(address, credentials);

@@ -55,11 +55,11 @@ public final class DetachCommand implements Callable<Integer> {
             var newNodes = new NewNodes(options.credentials(), channels);
             var kept = new ArrayList<HostAndPort>();
             for (var node : hosts(map)) {
-                report.progress("node " + HostAndPort.of(node).display() + " starts a sentinel");
+                report.progress("node " + HostAndPort.of(node).displayText() + " starts a sentinel");
                 var sentinel = newNodes.host(node, members);
                 kept.add(sentinel);
                 group.awaitMembers(List.of(sentinel), sentinels::map);
-                report.row(sentinel, "runs inside node " + HostAndPort.of(node).display());
+                report.row(sentinel, "runs inside node " + HostAndPort.of(node).displayText());
             }
             report.progress("the sentinel processes leave the group");
             group.keep(kept);

@@ -79,14 +79,14 @@ public final class FailoverCommand implements Callable<Integer> {
             }
             var master = before.address(reply.getMaster());
             if (options.isJson()) {
-                var result = Json.object().put("master", master.display()).put("milliseconds", tookMs);
+                var result = Json.object().put("master", master.displayText()).put("milliseconds", tookMs);
                 Json.print(terminal, reply.getLoss().isEmpty() ? result : result.put("loss", reply.getLoss()));
             } else {
                 if (!reply.getLoss().isEmpty()) {
                     terminal.line(terminal.styled(Style.BAD, "[WARNING]") + " " + reply.getLoss());
                 }
                 terminal.line("%s %s is the master now (%d ms)"
-                        .formatted(terminal.styled(Style.GOOD, "[OK]"), master.display(), tookMs));
+                        .formatted(terminal.styled(Style.GOOD, "[OK]"), master.displayText(), tookMs));
             }
             return 0;
         }

@@ -93,9 +93,9 @@ public final class ForgetCommand implements Callable<Integer> {
         }
         var table = new TextTable("down", "id", "shard", "what happens");
         toForget.forEach(node -> table.row(
-                HostAndPort.of(node).display(), node.getId(), shardName(view.shardOf(node.getId())), "can go"));
+                HostAndPort.of(node).displayText(), node.getId(), shardName(view.shardOf(node.getId())), "can go"));
         needed.forEach(node -> table.row(
-                HostAndPort.of(node).display(),
+                HostAndPort.of(node).displayText(),
                 node.getId(),
                 shardName(view.shardOf(node.getId())),
                 terminal.styled(Style.BAD, "stays: its shard has slots and no master")));
@@ -110,9 +110,9 @@ public final class ForgetCommand implements Callable<Integer> {
         if (options.isJson()) {
             var result = Json.object();
             var gone = result.putArray("forgotten");
-            forgotten.forEach(node -> gone.add(HostAndPort.of(node).display()));
+            forgotten.forEach(node -> gone.add(HostAndPort.of(node).displayText()));
             var left = result.putArray("refused");
-            needed.forEach(node -> left.add(HostAndPort.of(node).display()));
+            needed.forEach(node -> left.add(HostAndPort.of(node).displayText()));
             Json.print(terminal, result);
         } else if (!forgotten.isEmpty()) {
             terminal.line("%s forgotten: %s"
@@ -121,7 +121,7 @@ public final class ForgetCommand implements Callable<Integer> {
                             String.join(
                                     " ",
                                     forgotten.stream()
-                                            .map(node -> HostAndPort.of(node).display())
+                                            .map(node -> HostAndPort.of(node).displayText())
                                             .toList())));
         } else if (needed.isEmpty()) {
             terminal.line(terminal.styled(Style.GOOD, "[OK]") + " no node is down");

@@ -29,7 +29,7 @@ record Layout(List<Part> shards) {
         }
         var interleaved = interleavedByHost(nodes);
         var spare = new ArrayList<>(interleaved.subList(masters, interleaved.size()));
-        var slots = SlotRanges.split(masters);
+        var slots = SlotRanges.splitEvenly(masters);
         var shards = new ArrayList<Part>();
         for (int shard = 0; shard < masters; shard++) {
             shards.add(new Part(interleaved.get(shard), new ArrayList<>(), slots.get(shard)));

@@ -65,7 +65,8 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
             deadline.pause(
                     "%s is in the cluster, but does not %s yet: see its log. Run the same command again to continue"
                                     .formatted(
-                                            address.display(), master == null ? "lead" : "have all data of its shard")
+                                            address.displayText(),
+                                            master == null ? "lead" : "have all data of its shard")
                             + "; --timeout makes it wait longer");
         }
     }
@@ -89,12 +90,12 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
                 var target = new ServerConnection(to, credentials)) {
             var functions = source.callBytes(FUNCTIONS_TIMEOUT_MS, List.of(Pipeline.words("FUNCTION", "DUMP")));
             if (!(functions instanceof byte[] all)) {
-                throw new OperatorException("cannot read the functions of " + from.display() + ": " + functions);
+                throw new OperatorException("cannot read the functions of " + from.displayText() + ": " + functions);
             }
             // REPLACE, because an interrupted attempt may have copied them already.
             if (target.callBytes(FUNCTIONS_TIMEOUT_MS, List.of(Pipeline.words("FUNCTION", "RESTORE", all, "REPLACE")))
                     instanceof String refusal) {
-                throw new OperatorException(to.display() + " rejected the functions of the cluster: " + refusal);
+                throw new OperatorException(to.displayText() + " rejected the functions of the cluster: " + refusal);
             }
         }
     }
@@ -106,7 +107,7 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
         if (status != null && status.getKeys() > 0) {
             throw new OperatorException(
                     "%s is not empty: it holds %s keys. If its slots have just moved away, it is about to delete them: try again"
-                            .formatted(address.display(), Terminal.figure(status.getKeys())));
+                            .formatted(address.displayText(), Terminal.figure(status.getKeys())));
         }
     }
 

@@ -110,9 +110,9 @@ public final class NewCluster {
             var slots = List.of(part.slots());
             table.row(
                     "shard-" + (shard + 1),
-                    part.master().display(),
-                    SlotRanges.text(slots),
-                    SlotRanges.count(slots),
+                    part.master().displayText(),
+                    SlotRanges.format(slots),
+                    SlotRanges.countSlots(slots),
                     joined(part.replicas()));
         }
         table.print(terminal);
@@ -123,7 +123,7 @@ public final class NewCluster {
     }
 
     private static String joined(List<HostAndPort> addresses) {
-        return String.join(" ", addresses.stream().map(HostAndPort::display).toList());
+        return String.join(" ", addresses.stream().map(HostAndPort::displayText).toList());
     }
 
     private static CreateCluster creation(Layout layout, Map<HostAndPort, NodeEntry> nodes) {

@@ -53,16 +53,16 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
         var status = status(address);
         if (!status.getClusterEnabled()) {
             throw new OperatorException(
-                    address.display() + " runs without a cluster: start it with --cluster-enabled yes");
+                    address.displayText() + " runs without a cluster: start it with --cluster-enabled yes");
         }
         boolean isNew = !isAdded.test(status.getNodeId());
         if (isNew && !status.getShardId().isEmpty()) {
-            throw new OperatorException(address.display() + " is in a cluster already: cluster-cli info "
-                    + address.display() + " shows it");
+            throw new OperatorException(address.displayText() + " is in a cluster already: cluster-cli info "
+                    + address.displayText() + " shows it");
         }
         if (isNew && status.getKeys() > 0) {
             throw new OperatorException("%s is not empty: it holds %s keys"
-                    .formatted(address.display(), Terminal.figure(status.getKeys())));
+                    .formatted(address.displayText(), Terminal.figure(status.getKeys())));
         }
         return NodeEntry.newBuilder()
                 .setId(status.getNodeId())
@@ -80,7 +80,7 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
     boolean knowSentinels(List<HostAndPort> addresses) {
         var without = addresses.stream().filter(this::knowsNoSentinels).toList();
         if (!without.isEmpty() && without.size() < addresses.size()) {
-            throw new OperatorException(without.getFirst().display()
+            throw new OperatorException(without.getFirst().displayText()
                     + " knows no sentinels, others do: start it with --cluster-sentinels HOST:PORT …");
         }
         return without.isEmpty();
@@ -97,7 +97,7 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
         try {
             return ClusterView.await(ClusterView.status(address, channels, timeoutSeconds));
         } catch (StatusRuntimeException e) {
-            throw new OperatorException(address.display() + " " + RpcChannels.failure(e));
+            throw new OperatorException(address.displayText() + " " + RpcChannels.failure(e));
         }
     }
 
@@ -114,7 +114,7 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
             return new HostAndPort(sentinel.getHost(), sentinel.getPort());
         } catch (StatusRuntimeException e) {
             throw new OperatorException(
-                    HostAndPort.of(first).display() + " cannot run a sentinel: " + RpcChannels.reason(e));
+                    HostAndPort.of(first).displayText() + " cannot run a sentinel: " + RpcChannels.reason(e));
         }
     }
 
@@ -130,7 +130,7 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
             return new HostAndPort(sentinel.getHost(), sentinel.getPort());
         } catch (StatusRuntimeException e) {
             throw new OperatorException(
-                    HostAndPort.of(node).display() + " cannot run a sentinel: " + RpcChannels.reason(e));
+                    HostAndPort.of(node).displayText() + " cannot run a sentinel: " + RpcChannels.reason(e));
         }
     }
 
@@ -150,11 +150,11 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
         try {
             var reply = joining(node).join(request);
             if (!reply.getReason().isEmpty()) {
-                throw new OperatorException(HostAndPort.of(node).display() + " cannot join: " + reply.getReason());
+                throw new OperatorException(HostAndPort.of(node).displayText() + " cannot join: " + reply.getReason());
             }
             return reply;
         } catch (StatusRuntimeException e) {
-            throw new OperatorException(HostAndPort.of(node).display() + " cannot join: " + RpcChannels.reason(e));
+            throw new OperatorException(HostAndPort.of(node).displayText() + " cannot join: " + RpcChannels.reason(e));
         }
     }
 

@@ -62,7 +62,7 @@ public final class RemoveCommand implements Callable<Integer> {
                 if (others.isEmpty()) {
                     throw new OperatorException("it is the last node of the cluster");
                 }
-                if (!options.confirmAndRun(terminal, view, SlotPlan.empty(shard, others))) {
+                if (!options.confirmAndRun(terminal, view, SlotPlan.drainShard(shard, others))) {
                     return 1;
                 }
             }
@@ -85,23 +85,26 @@ public final class RemoveCommand implements Callable<Integer> {
         var shard = view.shardOf(leaving.getId());
         if (shard != null && isLast) {
             terminal.line("%s is the last node of %s, so the shard is removed."
-                    .formatted(address.display(), shard.getName()));
+                    .formatted(address.displayText(), shard.getName()));
         } else if (shard != null && view.isMaster(leaving.getId())) {
-            terminal.line("%s hands %s over to a replica.".formatted(address.display(), shard.getName()));
+            terminal.line("%s hands %s over to a replica.".formatted(address.displayText(), shard.getName()));
         }
         if (shard != null && shard.getReplicasCount() == 1) {
             terminal.line("%s %s will have no replica."
                     .formatted(terminal.styled(Style.DOUBTFUL, "[WARN]"), shard.getName()));
         }
-        terminal.line(address.display() + " leaves the cluster and deletes its data.");
+        terminal.line(address.displayText() + " leaves the cluster and deletes its data.");
     }
 
     private void done(HostAndPort address, @Nullable String notReset) {
         if (options.cluster().isJson()) {
-            Json.print(terminal, Json.object().put("removed", address.display()).put("reset", notReset == null));
+            Json.print(
+                    terminal,
+                    Json.object().put("removed", address.displayText()).put("reset", notReset == null));
             return;
         }
-        terminal.line("%s %s has left the cluster".formatted(terminal.styled(Style.GOOD, "[OK]"), address.display()));
+        terminal.line(
+                "%s %s has left the cluster".formatted(terminal.styled(Style.GOOD, "[OK]"), address.displayText()));
         if (notReset != null) {
             terminal.line(
                     "%s it still has its data: %s".formatted(terminal.styled(Style.DOUBTFUL, "[WARN]"), notReset));

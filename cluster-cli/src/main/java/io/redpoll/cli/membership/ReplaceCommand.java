@@ -54,7 +54,7 @@ public final class ReplaceCommand implements Callable<Integer> {
             var leaving = before.find(old);
             var id = membership.add(replacement, shard.getMaster(), serving);
             if (id.equals(leaving.getId())) {
-                throw new OperatorException(old + " and " + replacement.display() + " are the same node");
+                throw new OperatorException(old + " and " + replacement.displayText() + " are the same node");
             }
             var notReset = membership.remove(sentinels.view(), leaving, options.progress(terminal));
             if (options.isJson()) {
@@ -63,21 +63,21 @@ public final class ReplaceCommand implements Callable<Integer> {
                         Json.object()
                                 .put("id", id)
                                 .put("shard", shard.getName())
-                                .put("removed", HostAndPort.of(leaving).display())
+                                .put("removed", HostAndPort.of(leaving).displayText())
                                 .put("reset", notReset == null));
                 return 0;
             }
             terminal.line("%s %s is in %s in place of %s"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
-                            replacement.display(),
+                            replacement.displayText(),
                             shard.getName(),
-                            HostAndPort.of(leaving).display()));
+                            HostAndPort.of(leaving).displayText()));
             if (notReset != null) {
                 terminal.line("%s %s still has its data: %s"
                         .formatted(
                                 terminal.styled(Style.DOUBTFUL, "[WARN]"),
-                                HostAndPort.of(leaving).display(),
+                                HostAndPort.of(leaving).displayText(),
                                 notReset));
             }
             return 0;

@@ -82,7 +82,7 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
                     .group(GroupRequest.getDefaultInstance());
         } catch (StatusRuntimeException e) {
             if (PeerErrors.isDenied(e)) {
-                throw new OperatorException("sentinel " + sentinel.display() + " " + RpcChannels.failure(e));
+                throw new OperatorException("sentinel " + sentinel.displayText() + " " + RpcChannels.failure(e));
             }
             return null;
         }
@@ -125,9 +125,10 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     /// only some. Throws for any other failure.
     private void awaitStart(HostAndPort sentinel, StatusRuntimeException failure) {
         if (failure.getStatus().getCode() != Status.Code.UNAVAILABLE || PeerErrors.isDenied(failure)) {
-            throw new OperatorException("sentinel " + sentinel.display() + " refuses: " + RpcChannels.reason(failure));
+            throw new OperatorException(
+                    "sentinel " + sentinel.displayText() + " refuses: " + RpcChannels.reason(failure));
         }
-        deadline.pause("sentinel " + sentinel.display() + " still cannot be asked: " + RpcChannels.reason(failure));
+        deadline.pause("sentinel " + sentinel.displayText() + " still cannot be asked: " + RpcChannels.reason(failure));
     }
 
     /// Waits until all of these sentinels are in the group and in the cluster map.
@@ -149,7 +150,7 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
                     return;
                 }
                 reason = "these sentinels are still not in the group: "
-                        + missing.stream().map(HostAndPort::display).toList() + ". Their logs say why";
+                        + missing.stream().map(HostAndPort::displayText).toList() + ". Their logs say why";
             } catch (OperatorException silent) {
                 reason = String.valueOf(silent.getMessage());
             }
@@ -182,7 +183,7 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     void awaitNodes(ClusterMap map) {
         for (var node : map.getNodesList()) {
             while (!node.getFailing() && version(node) < map.getVersion()) {
-                deadline.pause("node " + HostAndPort.of(node).display() + " still has an older cluster map");
+                deadline.pause("node " + HostAndPort.of(node).displayText() + " still has an older cluster map");
             }
         }
     }

@@ -46,7 +46,7 @@ record Migration(
 
     boolean isOf(BitSet wanted, String node) {
         return target.equals(node)
-                && slots.equals(SlotRanges.ranges(wanted).stream()
+                && slots.equals(SlotRanges.fromBitSet(wanted).stream()
                         .map(range -> range.getFirst() + "-" + range.getLast())
                         .collect(Collectors.joining(" ")));
     }

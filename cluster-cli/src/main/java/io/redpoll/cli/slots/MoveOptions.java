@@ -68,7 +68,7 @@ public final class MoveOptions {
             return before;
         }
         var view = awaitMigrations(terminal, before) ? sentinels.newestView() : before;
-        var unfinished = SlotPlan.unfinished(view.map());
+        var unfinished = SlotPlan.ofUnfinishedMoves(view.map());
         if (unfinished.steps().isEmpty()) {
             return view;
         }
@@ -155,12 +155,12 @@ public final class MoveOptions {
             return;
         }
         var table = new TextTable("from", "to", ">slots", "which");
-        plan.byShards()
+        plan.slotsBySourceAndTarget()
                 .forEach((shards, slots) -> table.row(
                         shards.getFirst(),
                         shards.getLast(),
                         slots.cardinality(),
-                        SlotRanges.text(SlotRanges.ranges(slots))));
+                        SlotRanges.format(SlotRanges.fromBitSet(slots))));
         table.print(terminal);
     }
 
@@ -188,12 +188,12 @@ public final class MoveOptions {
         if (options.isJson()) {
             var result = Json.object();
             var moves = result.putArray("moves");
-            plan.byShards()
+            plan.slotsBySourceAndTarget()
                     .forEach((shards, slots) -> moves.addObject()
                             .put("from", shards.getFirst())
                             .put("to", shards.getLast())
                             .put("count", slots.cardinality())
-                            .put("slots", SlotRanges.text(SlotRanges.ranges(slots))));
+                            .put("slots", SlotRanges.format(SlotRanges.fromBitSet(slots))));
             Json.print(terminal, result.put("keys", keys).put("milliseconds", milliseconds));
         } else if (!isDryRun && !plan.steps().isEmpty()) {
             terminal.line("%s %s slots with %s keys moved in %.1f s"

@@ -117,8 +117,8 @@ public final class RebalanceCommand implements Callable<Integer> {
                     .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
                     .loads(SlotLoadsRequest.newBuilder().setAlways(true).build());
         } catch (StatusRuntimeException e) {
-            throw new OperatorException(
-                    "%s does not report the load of its slots: %s".formatted(address.display(), RpcChannels.reason(e)));
+            throw new OperatorException("%s does not report the load of its slots: %s"
+                    .formatted(address.displayText(), RpcChannels.reason(e)));
         }
     }
 }

@@ -63,12 +63,12 @@ public final class ReshardCommand implements Callable<Integer> {
                     .distinct()
                     .filter(shard -> !shard.equals(target))
                     .toList();
-            int available = sources.stream().mapToInt(SlotPlan::size).sum();
+            int available = sources.stream().mapToInt(SlotPlan::slotCount).sum();
             if (slots > available) {
                 throw new OperatorException("%d slots were requested, and there are %d".formatted(slots, available));
             }
             var advice = "%s should have %d slots in the end. cluster-cli info shows how many it has now: "
-                            .formatted(target.getName(), SlotPlan.size(target) + slots)
+                            .formatted(target.getName(), SlotPlan.slotCount(target) + slots)
                     + "run the command again with the difference as --slots";
             return options.confirmAndRun(terminal, view, SlotPlan.reshard(sources, target, slots), advice) ? 0 : 1;
         }

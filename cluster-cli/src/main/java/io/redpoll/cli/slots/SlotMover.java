@@ -118,7 +118,7 @@ final class SlotMover {
         var command = new ArrayList<>(List.of("CLUSTER", "MIGRATESLOTS"));
         targets.forEach((target, wanted) -> {
             command.add("SLOTSRANGE");
-            for (var range : SlotRanges.ranges(wanted)) {
+            for (var range : SlotRanges.fromBitSet(wanted)) {
                 command.add(Integer.toString(range.getFirst()));
                 command.add(Integer.toString(range.getLast()));
             }

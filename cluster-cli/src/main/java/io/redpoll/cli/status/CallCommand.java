@@ -83,9 +83,9 @@ public final class CallCommand implements Callable<Integer> {
                 Object reply = reply(node, command);
                 allSucceeded &= !(reply instanceof String text && text.startsWith("(error)"));
                 if (options.isJson()) {
-                    replies.putPOJO(node.display(), reply);
+                    replies.putPOJO(node.displayText(), reply);
                 } else {
-                    terminal.line(terminal.styled(Style.BOLD, node.display() + ":") + " " + shown(reply, ""));
+                    terminal.line(terminal.styled(Style.BOLD, node.displayText() + ":") + " " + shown(reply, ""));
                 }
             }
             if (options.isJson()) {

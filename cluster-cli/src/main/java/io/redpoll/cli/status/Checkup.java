@@ -125,7 +125,7 @@ public final class Checkup {
             var owners = new ArrayList<>(Collections.nCopies(HashSlot.COUNT, ""));
             var reply = resp.call(List.of("CLUSTER", "SLOTS"));
             if (reply instanceof String error) {
-                throw new OperatorException(resp.address().display() + ": " + error.replace("(error) ", ""));
+                throw new OperatorException(resp.address().displayText() + ": " + error.replace("(error) ", ""));
             }
             if (reply instanceof List<?> ranges) {
                 for (Object range : ranges) {
@@ -193,7 +193,7 @@ public final class Checkup {
                 problem(
                         "sentinel %s has map version %d, another has %d"
                                 .formatted(
-                                        sentinel.display(),
+                                        sentinel.displayText(),
                                         map.getVersion(),
                                         view.map().getVersion()),
                         "If this lasts, it does not reach the other sentinels.");
@@ -208,19 +208,19 @@ public final class Checkup {
         int before = findings.size();
         view.silent()
                 .forEach((id, reason) -> problem(
-                        "node %s does not answer: %s".formatted(view.address(id).display(), reason),
+                        "node %s does not answer: %s".formatted(view.address(id).displayText(), reason),
                         "Read the end of its log (often, the disk is full), and start it again. If it is lost for good:"
                                 + " cluster-cli forget --down"));
         for (var node : view.map().getNodesList()) {
             var status = view.status(node.getId());
             if (status != null && !status.getSentinelError().isEmpty()) {
                 problem("node %s gets no cluster map from sentinel %s"
-                        .formatted(HostAndPort.of(node).display(), status.getSentinelError()));
+                        .formatted(HostAndPort.of(node).displayText(), status.getSentinelError()));
             }
             if (node.getFailing() && !view.silent().containsKey(node.getId())) {
                 problem(
                         "node %s answers, but the sentinels consider it down"
-                                .formatted(HostAndPort.of(node).display()),
+                                .formatted(HostAndPort.of(node).displayText()),
                         "If this lasts, repair the network between it and the sentinels.");
             }
         }
@@ -250,7 +250,7 @@ public final class Checkup {
                     hasMaster = true;
                     problem(
                             "%s: %s leads, but the map says replica"
-                                    .formatted(shard.getName(), view.address(id).display()),
+                                    .formatted(shard.getName(), view.address(id).displayText()),
                             "If this lasts, it does not reach the sentinels, and what clients write there will be undone:"
                                     + " repair its network, or stop it.");
                 }
@@ -262,7 +262,7 @@ public final class Checkup {
                         "%s: its master %s accepts no writes, because it hears neither sentinels nor all replicas"
                                 .formatted(
                                         shard.getName(),
-                                        view.address(shard.getMaster()).display()),
+                                        view.address(shard.getMaster()).displayText()),
                         "Start the sentinels again, or repair the network between them and this node.");
             } else if (shard.getJoiningCount() > 0 && shard.getJoiningCount() == shard.getReplicasCount()) {
                 problem(
@@ -276,12 +276,12 @@ public final class Checkup {
     private void withoutMaster(ShardEntry shard) {
         var slots = shard.getSlotsCount() == 0
                 ? ""
-                : ": the keys of slots %s cannot be written".formatted(SlotRanges.text(shard.getSlotsList()));
+                : ": the keys of slots %s cannot be written".formatted(SlotRanges.format(shard.getSlotsList()));
         var members = ClusterView.members(shard);
         boolean isCopied = members.stream().map(view::status).anyMatch(node -> node != null && node.getCaughtUp());
         var silent = members.stream()
                 .filter(view.silent()::containsKey)
-                .map(id -> view.address(id).display())
+                .map(id -> view.address(id).displayText())
                 .collect(Collectors.joining(", "));
         problem(
                 "%s has no master%s".formatted(shard.getName(), slots),
@@ -295,7 +295,7 @@ public final class Checkup {
         evidence.unanswered()
                 .forEach((id, reason) -> problem(
                         "node %s answers the sentinels, but not clients: %s"
-                                .formatted(view.address(id).display(), reason),
+                                .formatted(view.address(id).displayText(), reason),
                         "A long command or script may block it: see SLOWLOG, and end a script with SCRIPT KILL."));
         evidence.refusals()
                 .values()
@@ -317,7 +317,7 @@ public final class Checkup {
                 if (replica != null && replica.getRole() == Role.REPLICA && !replica.getLinkUp()) {
                     problem(
                             "%s: replica %s is not linked to its master"
-                                    .formatted(shard.getName(), view.address(id).display()),
+                                    .formatted(shard.getName(), view.address(id).displayText()),
                             replica.getLinkError().isEmpty()
                                     ? "It may still be copying the data. Otherwise, its log says why."
                                     : "Its last attempt failed: " + replica.getLinkError());
@@ -335,15 +335,15 @@ public final class Checkup {
             twice.and(covered);
             if (!twice.isEmpty()) {
                 problem("%s: slots %s belong to another shard, too"
-                        .formatted(shard.getName(), SlotRanges.text(SlotRanges.ranges(twice))));
+                        .formatted(shard.getName(), SlotRanges.format(SlotRanges.fromBitSet(twice))));
             }
             covered.or(SlotRanges.of(shard.getSlotsList()));
         }
         if (covered.cardinality() < HashSlot.COUNT) {
             covered.flip(0, HashSlot.COUNT);
-            var free = SlotRanges.ranges(covered);
+            var free = SlotRanges.fromBitSet(covered);
             problem(
-                    "slots %s belong to no shard".formatted(SlotRanges.text(free)),
+                    "slots %s belong to no shard".formatted(SlotRanges.format(free)),
                     "CLUSTER ADDSLOTSRANGE %s gives them to the master that gets this command. If a master still has keys in"
                                     .formatted(free.stream()
                                             .map(range -> range.getFirst() + " " + range.getLast())
@@ -363,7 +363,9 @@ public final class Checkup {
             if (!wrong.isEmpty()) {
                 problem(
                         "node %s routes slots %s differently from the map"
-                                .formatted(view.address(id).display(), SlotRanges.text(SlotRanges.ranges(wrong))),
+                                .formatted(
+                                        view.address(id).displayText(),
+                                        SlotRanges.format(SlotRanges.fromBitSet(wrong))),
                         "If this lasts, it does not reach the sentinels.");
             }
         });
@@ -387,7 +389,7 @@ public final class Checkup {
                         Kind.WARNING,
                         "node %s has undone %,d bytes of writes since its start, which the next master never got; %s"
                                 .formatted(
-                                        view.address(id).display(),
+                                        view.address(id).displayText(),
                                         status.getUndoneBytes(),
                                         file.isEmpty()
                                                 ? "the last of them were not kept"

@@ -17,10 +17,10 @@ public final class ClusterJson {
                     .put("id", shard.getId())
                     .put("name", shard.getName())
                     .put("epoch", shard.getEpoch());
-            entry.put("master", view.address(shard.getMaster()).display());
+            entry.put("master", view.address(shard.getMaster()).displayText());
             var replicas = entry.putArray("replicas");
-            shard.getReplicasList().forEach(id -> replicas.add(view.address(id).display()));
-            entry.put("slots", SlotRanges.count(shard.getSlotsList()));
+            shard.getReplicasList().forEach(id -> replicas.add(view.address(id).displayText()));
+            entry.put("slots", SlotRanges.countSlots(shard.getSlotsList()));
             var ranges = entry.putArray("ranges");
             shard.getSlotsList()
                     .forEach(range -> ranges.addArray().add(range.getFirst()).add(range.getLast()));

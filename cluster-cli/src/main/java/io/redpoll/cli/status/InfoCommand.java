@@ -52,8 +52,8 @@ public final class InfoCommand implements Callable<Integer> {
             table.row(
                     shard.getName(),
                     address(view, shard.getMaster()),
-                    SlotRanges.text(shard.getSlotsList()),
-                    SlotRanges.count(shard.getSlotsList()),
+                    SlotRanges.format(shard.getSlotsList()),
+                    SlotRanges.countSlots(shard.getSlotsList()),
                     keys(view, shard),
                     shard.getEpoch(),
                     String.join(
@@ -72,7 +72,7 @@ public final class InfoCommand implements Callable<Integer> {
     }
 
     private String address(ClusterView view, String id) {
-        String address = view.address(id).display();
+        String address = view.address(id).displayText();
         return view.silent().containsKey(id) ? terminal.styled(Style.BAD, address + " (no answer)") : address;
     }
 

@@ -169,7 +169,7 @@ final class NodeAlerts {
     }
 
     private void add(Kind kind, String text, String remedy) {
-        findings.add(new Finding(kind, "node %s %s".formatted(node.display(), text), remedy));
+        findings.add(new Finding(kind, "node %s %s".formatted(node.displayText(), text), remedy));
     }
 
     /// The ratio of the INFO fields `used` and `limit`; 0 if there is no limit.

@@ -71,7 +71,7 @@ public final class NodesCommand implements Callable<Integer> {
         var status = view.status(line.node.getId());
         return new Object[] {
             line.node.getId(),
-            HostAndPort.of(line.node).display(),
+            HostAndPort.of(line.node).displayText(),
             line.shard(),
             line.role(),
             terminal.styled(line.style(), line.state()),
@@ -148,7 +148,7 @@ public final class NodesCommand implements Callable<Integer> {
             var line = new Line(view, node);
             var entry = nodes.addObject()
                     .put("id", node.getId())
-                    .put("address", HostAndPort.of(node).display())
+                    .put("address", HostAndPort.of(node).displayText())
                     .put("shard", line.shard())
                     .put("role", line.role())
                     .put("ok", line.isHealthy())

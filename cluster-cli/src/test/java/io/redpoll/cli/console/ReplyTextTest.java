@@ -25,7 +25,7 @@ class ReplyTextTest {
                    2) (nil)
                 3) (empty array)
                 4) (error) ERR no""", ReplyText.of(reader.readAtMost(1000)));
-        assertFalse(reader.isCut());
+        assertFalse(reader.isTruncated());
     }
 
     @Test
@@ -35,7 +35,7 @@ class ReplyTextTest {
         }) {
             var reader = reader(reply);
             assertTrue(ReplyText.of(reader.readAtMost(900)).length() <= 900);
-            assertTrue(reader.isCut());
+            assertTrue(reader.isTruncated());
         }
     }
 
@@ -43,7 +43,7 @@ class ReplyTextTest {
     void theLineAfterALongOneIsComplete() throws IOException {
         var reader = reader("+" + "x".repeat(100) + "|+next|");
         assertEquals("x".repeat(9), ReplyText.of(reader.readAtMost(10)));
-        assertTrue(reader.isCut());
+        assertTrue(reader.isTruncated());
         assertEquals("next", ReplyText.of(reader.readAtMost(10)));
     }
 }

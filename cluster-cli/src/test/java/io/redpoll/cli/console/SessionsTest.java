@@ -43,7 +43,7 @@ class SessionsTest {
         one = new FakeNode('a');
         other = new FakeNode('b');
         for (var node : List.of(one, other)) {
-            node.sentinels = sentinel.address().display();
+            node.sentinels = sentinel.address().displayText();
             node.onCommand =
                     words -> words.getFirst().equals("PING") || words.getLast().equals(PASSWORD)
                             ? "OK"
@@ -113,7 +113,7 @@ class SessionsTest {
 
         var state = await(logIn("default", ""), now -> now.path("version").asInt(0) == 2);
         assertEquals(
-                other.address().display(),
+                other.address().displayText(),
                 state.get("failovers").get(0).get("to").asString());
     }
 

@@ -15,15 +15,15 @@ import org.junit.jupiter.api.Test;
 class LayoutTest {
     @Test
     void threeMastersGetTheSlotsThatRedisCliGivesThem() {
-        assertEquals("0-5460 5461-10922 10923-16383", SlotRanges.text(SlotRanges.split(3)));
+        assertEquals("0-5460 5461-10922 10923-16383", SlotRanges.format(SlotRanges.splitEvenly(3)));
     }
 
     @Test
     void slotsAreSplitWithoutAGapForAnyNumberOfMasters() {
         for (int masters : IntStream.rangeClosed(1, 1000).toArray()) {
-            var ranges = SlotRanges.split(masters);
+            var ranges = SlotRanges.splitEvenly(masters);
             assertEquals(masters, ranges.size());
-            assertEquals(16384, SlotRanges.count(ranges));
+            assertEquals(16384, SlotRanges.countSlots(ranges));
             assertEquals(
                     16384,
                     ranges.stream()
@@ -83,11 +83,11 @@ class LayoutTest {
         return String.join(
                 " ",
                 layout.shards().stream()
-                        .map(part -> part.master().display() + "<"
+                        .map(part -> part.master().displayText() + "<"
                                 + String.join(
                                         ",",
                                         part.replicas().stream()
-                                                .map(HostAndPort::display)
+                                                .map(HostAndPort::displayText)
                                                 .toList()))
                         .toList());
     }

@@ -137,7 +137,7 @@ final class BusConnection {
             retryLater();
             return;
         }
-        var opened = peers.to(host, peerPort)
+        var opened = peers.builderFor(host, peerPort)
                 .eventLoopGroup(loop)
                 .directExecutor()
                 .disableRetry() // gRPC would keep the messages until the stream's only reply

@@ -89,7 +89,7 @@ public final class ClusterCommands implements Family {
         TextReply.send(
                 call,
                 text -> ClusterText.nodes(
-                        slots(), self, call.session(), piece -> text.plain(piece.getBytes(StandardCharsets.UTF_8))));
+                        slots(), self, call.session(), piece -> text.rawBytes(piece.getBytes(StandardCharsets.UTF_8))));
     }
 
     final Command clusterMyid = runs("cluster|myid", LOADING, STALE)
@@ -156,7 +156,7 @@ public final class ClusterCommands implements Family {
         call.control().withSlot(call, slot, () -> {
             int shown = call.keys()
                     .keysInSlot(slot, max, (key, type) -> call.reply().bulk(key));
-            call.reply().arrayFrom(mark, shown);
+            call.reply().insertArrayHeader(mark, shown);
         });
     }
 

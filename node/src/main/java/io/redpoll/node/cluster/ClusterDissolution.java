@@ -87,7 +87,7 @@ final class ClusterDissolution {
         var calls = new ArrayList<BlockingClientCall<DissolveRequest, DissolveReply>>();
         try {
             for (var node : nodesById(map)) {
-                channels.add(peers.to(node).build());
+                channels.add(peers.builderFor(node).build());
                 calls.add(JoiningGrpc.newBlockingV2Stub(channels.getLast())
                         .withDeadlineAfter(SECONDS_MAX, TimeUnit.SECONDS)
                         .withMaxInboundMessageSize(REPLY_BYTES_MAX)

@@ -164,7 +164,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// @param deadline for retries and dissolutions
     private @Nullable String connectAndMeet(HostAndPort other, Set<HostAndPort> remaining, Deadline deadline)
             throws InterruptedException {
-        var channel = peers.to(other.host(), other.port()).build();
+        var channel = peers.builderFor(other.host(), other.port()).build();
         try {
             while (true) {
                 try {
@@ -191,13 +191,13 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                         throw failed;
                     }
                     if (deadline.isExpired()) {
-                        return PeerErrors.reason(failed);
+                        return PeerErrors.describe(failed);
                     }
                     Thread.sleep(RETRY_MS);
                 }
             }
         } catch (StatusRuntimeException | IOException unanswered) {
-            return other + " cannot be reached: " + PeerErrors.reason(unanswered);
+            return other + " cannot be reached: " + PeerErrors.describe(unanswered);
         } finally {
             channel.shutdownNow();
         }
@@ -228,7 +228,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             if (failed.getStatus().getCode() == Status.Code.ABORTED) {
                 throw failed.getStatus().asRuntimeException();
             }
-            return PeerErrors.reason(failed);
+            return PeerErrors.describe(failed);
         } finally {
             dissolutions.release();
         }
@@ -237,7 +237,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     private @Nullable ClusterMap clusterToDissolve(StatusReply other) {
         var own = state.slots();
         var theirs = other.getMap();
-        MapCheck.check(theirs);
+        MapCheck.checkAndEstimateBytes(theirs);
         boolean isRelated = theirs.getNodesList().stream().anyMatch(node -> own.node(node.getId()) != null);
         if (isRelated || !isInCluster(other) || own.version() == 0 || own.node(own.self()) == null) {
             throw MembershipLock.tryAgain("one of the two nodes has an outdated cluster map");
@@ -397,7 +397,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         try {
             control.located(NodeAnnouncement.addressTowards(other));
         } catch (IOException unknown) {
-            return other + " cannot be reached: " + PeerErrors.reason(unknown);
+            return other + " cannot be reached: " + PeerErrors.describe(unknown);
         }
         return enter(map);
     }
@@ -486,7 +486,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     }
 
     private static StatusRuntimeException failure(Exception cause) {
-        return Status.UNAVAILABLE.withDescription(PeerErrors.reason(cause)).asRuntimeException();
+        return Status.UNAVAILABLE.withDescription(PeerErrors.describe(cause)).asRuntimeException();
     }
 
     /// Makes this node the first one of a new cluster, unless it is in a cluster already. Needs the lock.
@@ -517,7 +517,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             try {
                 membership.lock();
             } catch (StatusRuntimeException busy) {
-                return PeerErrors.reason(busy);
+                return PeerErrors.describe(busy);
             }
             try {
                 if (!control.isMember() && !control.hasConfiguredSentinels()) {
@@ -578,7 +578,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             }
         }
         for (var entry : byMaster.entrySet()) {
-            var ranges = SlotRanges.ranges(entry.getValue());
+            var ranges = SlotRanges.fromBitSet(entry.getValue());
             var refusal = propose(entry.getKey(), ranges, true);
             if (refusal != null) {
                 return refusal;
@@ -586,7 +586,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             LOG.log(
                     Level.WARNING,
                     "Slots {0} have no owner now. Their keys are kept: to undo this, send CLUSTER ADDSLOTS to node {1}",
-                    new Object[] {SlotRanges.text(ranges), entry.getKey()});
+                    new Object[] {SlotRanges.format(ranges), entry.getKey()});
         }
         return null;
     }
@@ -615,7 +615,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             }
         }
         control.applyDraft(
-                draft(control.self(), former == null ? newShardId() : former.getId(), SlotRanges.ranges(own)));
+                draft(control.self(), former == null ? newShardId() : former.getId(), SlotRanges.fromBitSet(own)));
         return null;
     }
 

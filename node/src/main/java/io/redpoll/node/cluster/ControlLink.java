@@ -98,7 +98,7 @@ public final class ControlLink implements AutoCloseable {
         this.configured = List.copyOf(sentinels);
         this.streams = new SentinelStreams(
                 new StreamOwner(),
-                sentinel -> peers.to(sentinel.host(), sentinel.port()),
+                sentinel -> peers.builderFor(sentinel.host(), sentinel.port()),
                 MonotonicClock.SYSTEM,
                 executor);
         this.file = new MapFile(directory);
@@ -274,7 +274,7 @@ public final class ControlLink implements AutoCloseable {
             return "it belongs to another cluster";
         }
         try {
-            MapCheck.check(map);
+            MapCheck.checkAndEstimateBytes(map);
             return "";
         } catch (IllegalArgumentException e) {
             return ErrorText.of(e);
@@ -453,7 +453,7 @@ public final class ControlLink implements AutoCloseable {
             } catch (CompletionException unanswered) {
                 if (closed || Context.current().isCancelled() || System.nanoTime() - beganNs > PROPOSE_NS_MAX) {
                     return ProposalReply.newBuilder()
-                            .setReason("the sentinels do not answer: " + PeerErrors.reason(unanswered))
+                            .setReason("the sentinels do not answer: " + PeerErrors.describe(unanswered))
                             .build();
                 }
                 LockSupport.parkNanos(PROPOSE_PAUSE_NS);

@@ -60,7 +60,7 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
             replies.onError(refused);
         } catch (IOException | InterruptedException e) {
             end();
-            replies.onError(refusal("cannot leave its cluster: " + PeerErrors.reason(e)));
+            replies.onError(refusal("cannot leave its cluster: " + PeerErrors.describe(e)));
         }
     }
 

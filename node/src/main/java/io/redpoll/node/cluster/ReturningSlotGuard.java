@@ -79,7 +79,7 @@ public final class ReturningSlotGuard {
             }
             return "Cannot ask " + master.getHost() + ":" + master.getPort()
                     + " to delete its old copies of keys in hash slot " + slot + ": "
-                    + PeerErrors.reason(unanswered);
+                    + PeerErrors.describe(unanswered);
         }
     }
 

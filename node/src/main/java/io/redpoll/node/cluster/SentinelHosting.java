@@ -203,14 +203,14 @@ public final class SentinelHosting implements AutoCloseable {
     private ClusterMap newest(ClusterMap kept) {
         var newest = kept;
         for (var other : others(kept).stream().limit(ASKED_ADDRESSES_MAX).toList()) {
-            var channel = peers.to(other.host(), other.port()).build();
+            var channel = peers.builderFor(other.host(), other.port()).build();
             try {
                 var theirs = ControlGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(ANSWER_MS_MAX, TimeUnit.MILLISECONDS)
                         .getMap(GetMapRequest.getDefaultInstance());
                 if (theirs.getVersion() > newest.getVersion()
                         && !(control.isMember() && control.isOfAnotherCluster(theirs))) {
-                    MapCheck.check(theirs);
+                    MapCheck.checkAndEstimateBytes(theirs);
                     newest = theirs;
                 }
             } catch (StatusRuntimeException | IllegalArgumentException noMap) {

@@ -293,12 +293,12 @@ public final class SentinelStreams implements AutoCloseable {
             return;
         }
         if (PeerErrors.isMisconfigured(error)) {
-            refusal = stream.address + ": " + PeerErrors.reason(error);
+            refusal = stream.address + ": " + PeerErrors.describe(error);
         }
         var sentinels = owner.sentinels();
         if (++failures == sentinels.size()) {
             LOG.log(Level.WARNING, "No sentinel of {0} sends the cluster map: {1}", new Object[] {
-                sentinels, PeerErrors.reason(error)
+                sentinels, PeerErrors.describe(error)
             });
         }
         scheduleCheck(RETRY_MS);
@@ -463,7 +463,7 @@ public final class SentinelStreams implements AutoCloseable {
         }
 
         private void checkMap() {
-            mapBytes = MapCheck.check(map);
+            mapBytes = MapCheck.checkAndEstimateBytes(map);
             if (mapsBytes() - mapBytes > MAPS_BYTES_MAX) {
                 mapBytes = 0;
                 map = ClusterMap.getDefaultInstance();

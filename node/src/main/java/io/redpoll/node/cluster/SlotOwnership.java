@@ -107,7 +107,7 @@ public final class SlotOwnership {
             return control.applyMapOf(reply).join();
         } catch (StatusRuntimeException unanswered) {
             return refusal("Cannot ask " + owner.getHost() + ":" + owner.getPort()
-                    + " whether it still has keys in hash slot " + slot + ": " + PeerErrors.reason(unanswered));
+                    + " whether it still has keys in hash slot " + slot + ": " + PeerErrors.describe(unanswered));
         }
     }
 

@@ -30,7 +30,7 @@ final class TemporaryChannels {
     <R> R call(NodeEntry node, Function<Channel, R> call) {
         awaitPermit();
         try {
-            var channel = peers.to(node).build();
+            var channel = peers.builderFor(node).build();
             try {
                 return call.apply(channel);
             } finally {

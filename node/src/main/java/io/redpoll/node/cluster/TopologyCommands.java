@@ -155,7 +155,8 @@ public final class TopologyCommands implements Family {
             var failure = formerSlots.deleteAllHere("DB must be empty to perform CLUSTER FLUSHSLOTS.");
             var shard = state.slots().shardOfNode(state.slots().self());
             // A copy, so that the wait keeps no part of the map.
-            var slots = shard == null ? List.<SlotRange>of() : SlotRanges.ranges(SlotRanges.of(shard.getSlotsList()));
+            var slots =
+                    shard == null ? List.<SlotRange>of() : SlotRanges.fromBitSet(SlotRanges.of(shard.getSlotsList()));
             return failure == null ? joining.assign(slots, true) : failure;
         });
     }

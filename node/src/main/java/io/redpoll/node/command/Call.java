@@ -115,7 +115,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     public void begin(Session newSession, Command newCommand, Requests requests, int request) {
         session = newSession;
         command = newCommand;
-        count = requests.arguments(request);
+        count = requests.argumentCount(request);
         if (count > arguments.length) {
             grow();
         }
@@ -208,7 +208,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// @return a buffer that the caller must release
     public ByteBuf takeRequest() {
         if (requests != null && !requests.isInline(request)) {
-            var kept = session.connection().retain(requests.start(request), requests.end(request));
+            var kept = session.connection().retain(requests.startAddress(request), requests.endAddress(request));
             if (kept != null) {
                 return kept;
             }
@@ -218,7 +218,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
         for (int i = 0; i < count; i++) {
             copy.bulk(at(i));
         }
-        return Objects.requireNonNull(copy.take());
+        return Objects.requireNonNull(copy.takeBuffer());
     }
 
     /// Checks that the arguments from an index on are small enough to be copied to the heap, which is small. Call it
@@ -498,7 +498,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// Keeps the record of [#journalAs] small, for a caller that never reads the record.
     public void discardLongRecords() {
-        record.checkGrowth(new RespWriter.GrowthCheck() {
+        record.setGrowthCheck(new RespWriter.GrowthCheck() {
             @Override
             public void grows(long bytes) {
                 record.truncate(0);
@@ -555,7 +555,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// Like [#scratch(String)], for any bytes.
     public Slice scratch(byte[] bytes) {
         scratch.clear();
-        scratch.plain(bytes);
+        scratch.rawBytes(bytes);
         return scratchSlice.point(scratch.address(), scratch.size());
     }
 

@@ -21,7 +21,7 @@ public final class CommandFinder {
 
     public Command find(Requests requests, int request) {
         var command = find(word.point(requests.address(request, 0), requests.length(request, 0)));
-        if (!command.hasSubcommands() || requests.arguments(request) < 2) {
+        if (!command.hasSubcommands() || requests.argumentCount(request) < 2) {
             return command;
         }
         return subcommand(command, word.point(requests.address(request, 1), requests.length(request, 1)));

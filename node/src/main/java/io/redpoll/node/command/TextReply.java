@@ -10,11 +10,11 @@ public final class TextReply {
 
     /// Replies with a verbatim string.
     ///
-    /// @param content adds the text with [RespWriter#plain(byte[])]
+    /// @param content adds the text with [RespWriter#rawBytes(byte[])]
     /// @throws CommandException if the process has no room for the text
     public static void send(Call call, Consumer<RespWriter> content) {
         var text = new RespWriter(ByteBufAllocator.DEFAULT);
-        text.checkGrowth(bytes -> call.memory().require(2 * bytes));
+        text.setGrowthCheck(bytes -> call.memory().require(2 * bytes));
         try {
             content.accept(text);
             call.reply().verbatim("txt", text);

@@ -127,16 +127,17 @@ public record ClusterConfig(
     /// How this node logs in at other processes. Outside a cluster, it sends what a replica of Redis sends, because its
     /// master may be Redis.
     public static PeerLogin login(Config config) {
-        var secret = PeerLogin.ofSecret(secrets(config).stream().findFirst().orElse(""));
+        var secret =
+                PeerLogin.ofClusterSecret(secrets(config).stream().findFirst().orElse(""));
         var replica = new PeerLogin(
                 config.get(ReplicationConfig.MASTERUSER),
                 config.get(ReplicationConfig.MASTERAUTH),
                 "masteruser and masterauth");
         if (!config.get(CLUSTER_ENABLED)) {
-            return replica.or(secret);
+            return replica.withFallback(secret);
         }
         var own = new PeerLogin("", config.get(SecurityConfig.REQUIREPASS), "requirepass, or set masterauth");
-        return secret.password().isEmpty() ? replica.or(own) : secret;
+        return secret.password().isEmpty() ? replica.withFallback(own) : secret;
     }
 
     /// `cluster-slot-migration-write-pause-timeout`: how long commands may wait at the end of a slot migration.

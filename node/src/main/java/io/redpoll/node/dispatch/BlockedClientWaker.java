@@ -181,7 +181,7 @@ final class BlockedClientWaker {
 
     private void selectKey(KeyWaits.Queue queue) {
         keyBytes.truncate(0);
-        keyBytes.plain(queue.key);
+        keyBytes.rawBytes(queue.key);
         key.point(keyBytes.address(), keyBytes.size());
     }
 
@@ -299,7 +299,7 @@ final class BlockedClientWaker {
     private void run(KeyWait wait, ByteBuf request, long beganNs, long nowMs) {
         requests.clear();
         reader.read(request.memoryAddress(), request.memoryAddress() + request.writerIndex(), requests, 1);
-        session.reply().protocol(wait.protocol());
+        session.reply().setProtocol(wait.protocol());
         session.actFor(wait.session());
         session.db(wait.db());
         session.dependencies().writtenPosition(0);
@@ -317,7 +317,7 @@ final class BlockedClientWaker {
                 invalidator.remember(call, wait.session()); // the change that serves it has ended the tracking
             }
             timer.served(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
-            wait.served(session.reply().take(), session.dependencies().writtenPosition(), state.masterPeriod());
+            wait.served(session.reply().takeBuffer(), session.dependencies().writtenPosition(), state.masterPeriod());
         } else {
             wait.foundNothing();
         }

@@ -106,7 +106,7 @@ final class CommandJournaller {
         }
         var copy = new RespWriter(ByteBufAllocator.DEFAULT);
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
-            copy.checkGrowth(bytes -> {
+            copy.setGrowthCheck(bytes -> {
                 if (group.size() + bytes > groupBytesMax || !room.tryReserveNextStep(COPIES_OF_A_RECORD * bytes)) {
                     throw CommandException.NEEDS_TOO_MUCH;
                 }

@@ -305,7 +305,7 @@ public final class Dispatcher implements Runner, ClientLoop {
         for (int i = 0; i < count; i++) {
             commands[i] = commandOf(session, requests, i);
             int at = commands[i].firstKey;
-            if (at > 0 && at < requests.arguments(i)) {
+            if (at > 0 && at < requests.argumentCount(i)) {
                 keys[i].point(requests.address(i, at), requests.length(i, at));
                 prefetchedKeys[prefetchCount++] = keys[i];
             }
@@ -457,7 +457,7 @@ public final class Dispatcher implements Runner, ClientLoop {
             int request,
             int replyStart,
             boolean failed) {
-        long bytes = requests.end(request) - requests.start(request);
+        long bytes = requests.endAddress(request) - requests.startAddress(request);
         long beganNs = timer.sinceNs();
         timer.ran(command, call, bytes, session.reply().size() - replyStart, failed);
         turnLimit.count(session, command, timer.sinceNs() - beganNs);
@@ -667,8 +667,14 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// Runs a handler with the locks held, then records what it changed.
     private void runLocked(Call call, Handler handler, int slot, Requests requests, int request) {
         afterLocking();
-        long start = requests.isInline(request) ? 0 : requests.start(request);
-        execution.run(call, handler, slot, start, (int) (requests.end(request) - requests.start(request)), nowMs);
+        long start = requests.isInline(request) ? 0 : requests.startAddress(request);
+        execution.run(
+                call,
+                handler,
+                slot,
+                start,
+                (int) (requests.endAddress(request) - requests.startAddress(request)),
+                nowMs);
     }
 
     /// Queues a command of a transaction.
@@ -694,8 +700,8 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// Runs a command of the transaction in progress, whose keys are locked.
     void runQueued(Session session, Command command, Call call, Requests queued, int index) {
         execution.begin();
-        long start = queued.isInline(index) ? 0 : queued.start(index);
-        int length = (int) (queued.end(index) - queued.start(index));
+        long start = queued.isInline(index) ? 0 : queued.startAddress(index);
+        int length = (int) (queued.endAddress(index) - queued.startAddress(index));
         execution.runInGroup(call, slotOf(command, call), start, length, nowMs);
     }
 

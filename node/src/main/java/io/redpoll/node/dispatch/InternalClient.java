@@ -27,7 +27,10 @@ public final class InternalClient implements AutoCloseable {
 
     /// Allows as many arguments as a client's command may have with this heap. Another node may have a larger one.
     private static final RespLimits LIMITS = new RespLimits(
-            CommandMemory.ARGUMENTS_MAX, RespLimits.INTERNAL.argumentBytes(), RespLimits.MASTER.inlineBytes(), true);
+            CommandMemory.ARGUMENTS_MAX,
+            RespLimits.INTERNAL.argumentBytesMax(),
+            RespLimits.MASTER.inlineBytesMax(),
+            true);
 
     private static final int EMPTY_ARGUMENT_BYTES = "$0\r\n\r\n".length();
 
@@ -101,7 +104,7 @@ public final class InternalClient implements AutoCloseable {
         long end = from + text.size();
         while (from < end) {
             requests.clear();
-            reader.forget();
+            reader.forgetIncompleteRequest();
             reader.read(from, end, requests, end - from > BATCH_BYTES_MAX ? 1 : BATCH);
             if (requests.count() == 0) {
                 throw new IllegalArgumentException("a command is incomplete, malformed, or has too many arguments");
@@ -114,7 +117,7 @@ public final class InternalClient implements AutoCloseable {
                 throw new IllegalArgumentException("the reply to a command is too large");
             }
             if (done > 0) {
-                from = requests.end(done - 1);
+                from = requests.endAddress(done - 1);
             } else {
                 Thread.sleep(RETRY_DELAY_MS);
                 cancelWait();
@@ -174,7 +177,7 @@ public final class InternalClient implements AutoCloseable {
         if (count[0] == 0) {
             text.truncate(start);
         } else {
-            text.arrayFrom(start, 1 + count[0]);
+            text.insertArrayHeader(start, 1 + count[0]);
         }
         return count[0];
     }

@@ -103,7 +103,7 @@ final class KeyWait implements Waiting {
         for (int i = 0; i < call.count(); i++) {
             text.bulk(call.at(i));
         }
-        return Objects.requireNonNull(text.take());
+        return Objects.requireNonNull(text.takeBuffer());
     }
 
     /// Begins to wait. Called on the session's event loop, with the locks of the keys held.

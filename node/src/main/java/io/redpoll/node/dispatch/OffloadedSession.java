@@ -82,7 +82,7 @@ final class OffloadedSession {
     /// @param request the request in RESP; the caller keeps ownership
     /// @throws CommandException if the heap has no room for this many arguments; the command has not run then
     Reply run(Client client, @Nullable CommandOrigin origin, ByteBuf request, int arguments) {
-        if (!requests.tryClearFor(1, arguments)) {
+        if (!requests.tryClearAndReserve(1, arguments)) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
         parse(request);
@@ -94,7 +94,7 @@ final class OffloadedSession {
         session.options().asking(client.isAsking());
         session.options().noTouch(client.isNoTouch());
         session.reply().truncate(0); // a command that failed because of a bug may have left its reply
-        session.reply().protocol(client.protocol());
+        session.reply().setProtocol(client.protocol());
         session.dependencies().writtenPosition(0);
         dispatcher.origin(origin);
         while (dispatcher.run(session, requests) == 0) {
@@ -106,7 +106,7 @@ final class OffloadedSession {
         dispatcher.releaseKeyPositions();
         dispatcher.releaseCachedBlocks();
         return new Reply(
-                session.reply().take(),
+                session.reply().takeBuffer(),
                 session.dependencies().writtenPosition(),
                 session.dependencies().takeDataSeen(),
                 session.db(),
@@ -121,7 +121,7 @@ final class OffloadedSession {
     }
 
     private void parse(ByteBuf request) {
-        reader.forget();
+        reader.forgetIncompleteRequest();
         long from = request.memoryAddress() + request.readerIndex();
         reader.read(from, from + request.readableBytes(), requests, 1);
         if (requests.count() != 1) {

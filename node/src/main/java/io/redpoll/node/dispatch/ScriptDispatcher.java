@@ -128,7 +128,7 @@ final class ScriptDispatcher implements ScriptCalls {
         scriptMayMove = newScriptCall.mayMove();
         session.actFor(newScriptCall.session());
         session.delegation().workFor(newScriptCall.session());
-        session.reply().protocol(2);
+        session.reply().setProtocol(2);
         session.dependencies().writtenPosition(0);
     }
 

@@ -100,8 +100,8 @@ final class TransactionDispatcher {
         if (requests.isInline(request)) {
             transaction.add(ByteBufAllocator.DEFAULT, outer);
         } else {
-            long start = requests.start(request);
-            int length = (int) (requests.end(request) - start);
+            long start = requests.startAddress(request);
+            int length = (int) (requests.endAddress(request) - start);
             try (queueReservation) {
                 if (session.caller() == Caller.CLIENT
                         && !queueReservation.tryReserveNextStep(transaction.growthBytes(length))) {
@@ -136,7 +136,7 @@ final class TransactionDispatcher {
         if (isMovable && STEPS_PER_ARGUMENT * transaction.count() > Call.STEPS_ON_LOOP_MAX) {
             leaveLoop(transaction); // first, because it takes long to read as many commands
         }
-        if (!queued.tryClearFor(transaction.count(), transaction.arguments())) {
+        if (!queued.tryClearAndReserve(transaction.count(), transaction.arguments())) {
             if (session.caller() == Caller.CLIENT) {
                 watchedKeys.discard(session);
                 throw CommandException.execAborted(CommandException.NEEDS_TOO_MUCH);
@@ -400,7 +400,7 @@ final class TransactionDispatcher {
         } catch (CommandException e) {
             failed = dispatcher.refuse(session, command, replyStart, e);
         }
-        long bytes = queued.end(index) - queued.start(index);
+        long bytes = queued.endAddress(index) - queued.startAddress(index);
         timer.ran(command, current, bytes, session.reply().size() - replyStart, failed);
     }
 }

@@ -102,7 +102,7 @@ public final class BitFieldCommands implements Family {
             count++;
         }
         call.bitmaps().written(key, isChanged);
-        call.reply().arrayFrom(mark, count);
+        call.reply().insertArrayHeader(mark, count);
     }
 
     final Command bitfieldRo = reads("bitfield_ro key [" + GET + " ...]", FAST)
@@ -159,7 +159,7 @@ public final class BitFieldCommands implements Family {
             call.reply().integer(value == null ? 0 : number(value, type, offset));
             count++;
         }
-        call.reply().arrayFrom(mark, count);
+        call.reply().insertArrayHeader(mark, count);
     }
 
     /// Runs one SET or INCRBY and writes its reply.

@@ -111,9 +111,9 @@ public final class ClusterScanCommands implements Family {
         long next = call.keys().scanFrom(slot, position(cursor), options.count(), mayContinue, found);
         int nextSlot = (int) next & (HashSlot.COUNT - 1);
         boolean isAtEnd = next < 0 || (only[0] != ANY_SLOT && nextSlot != slot);
-        reply.arrayFrom(mark, found.count());
+        reply.insertArrayHeader(mark, found.count());
         reply.insertBulk(mark, call.scratch(isAtEnd ? "0" : cursor(nextSlot, next / HashSlot.COUNT)));
-        reply.arrayFrom(mark, 2);
+        reply.insertArrayHeader(mark, 2);
     }
 
     private static String cursor(int slot, long position) {

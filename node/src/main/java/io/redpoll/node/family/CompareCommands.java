@@ -174,7 +174,7 @@ public final class CompareCommands implements Family {
         var ranges = new Ranges(reply, least, withLengths);
         common.trace(ranges);
         ranges.end();
-        reply.arrayFrom(mark, ranges.count);
+        reply.insertArrayHeader(mark, ranges.count);
         reply.bulk("len");
         reply.integer(length);
     }

@@ -52,8 +52,8 @@ final class ElementsReply {
     /// Completes the reply.
     void end(long cursor) {
         var reply = call.reply();
-        reply.arrayFrom(mark, count);
+        reply.insertArrayHeader(mark, count);
         reply.insertBulk(mark, call.scratch(Long.toUnsignedString(cursor)));
-        reply.arrayFrom(mark, 2);
+        reply.insertArrayHeader(mark, 2);
     }
 }

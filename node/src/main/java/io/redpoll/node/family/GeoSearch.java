@@ -344,7 +344,7 @@ final class GeoSearch {
             reply(member, score, distance);
             return ++shown[0] != count;
         });
-        call.reply().arrayFrom(mark, (int) shown[0]);
+        call.reply().insertArrayHeader(mark, (int) shown[0]);
     }
 
     private void replyInOrder() {

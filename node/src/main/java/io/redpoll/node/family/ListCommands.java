@@ -384,7 +384,7 @@ public final class ListCommands implements Family {
         call.expect(call.lists().count() / ELEMENTS_COMPARED_IN_A_STEP);
         call.lists().find(call.at(2), rank > 0, compared == 0 ? Long.MAX_VALUE : compared, matches::add);
         if (count >= 0) {
-            call.reply().arrayFrom(mark, matches.count);
+            call.reply().insertArrayHeader(mark, matches.count);
         } else if (matches.count == 0) {
             call.reply().nil();
         }

@@ -45,9 +45,9 @@ public final class ScanCommands implements Family {
         int mark = reply.size();
         var found = new Filter(call, options.pattern(), type[0], reply::bulk);
         long next = call.keys().scan(options.cursor(), options.count(), found);
-        reply.arrayFrom(mark, found.count);
+        reply.insertArrayHeader(mark, found.count);
         reply.insertBulk(mark, call.scratch(Long.toUnsignedString(next)));
-        reply.arrayFrom(mark, 2);
+        reply.insertArrayHeader(mark, 2);
     }
 
     /// The type code for a type name. An unknown name gets a code that matches no key.
@@ -73,7 +73,7 @@ public final class ScanCommands implements Family {
         do {
             cursor = call.keys().scan(cursor, STEP, found);
         } while (cursor != 0);
-        reply.arrayFrom(mark, found.count);
+        reply.insertArrayHeader(mark, found.count);
     }
 
     final Command randomkey = reads("randomkey")

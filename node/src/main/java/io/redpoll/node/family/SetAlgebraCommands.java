@@ -46,7 +46,7 @@ public final class SetAlgebraCommands implements Family {
             count[0]++;
             return true;
         });
-        call.reply().setFrom(mark, count[0]);
+        call.reply().insertSetHeader(mark, count[0]);
     }
 
     final Command sinterstore = writes("sinterstore destination:key key [key ...]", GROWS)
@@ -142,7 +142,7 @@ public final class SetAlgebraCommands implements Family {
             count[0]++;
             return true;
         });
-        call.reply().setFrom(mark, count[0]);
+        call.reply().insertSetHeader(mark, count[0]);
     }
 
     final Command sdiffstore = writes("sdiffstore destination:key key [key ...]", GROWS)

@@ -126,7 +126,7 @@ final class StreamDelivery {
     void replyNew(long count, boolean noAck) {
         var reply = call.reply();
         int mark = reply.size();
-        reply.arrayFrom(mark, addNew(count, noAck, false));
+        reply.insertArrayHeader(mark, addNew(count, noAck, false));
         end();
     }
 
@@ -156,7 +156,7 @@ final class StreamDelivery {
         }
         boolean isFull = claimed == IdleEntries.ENTRIES_MAX || (count > 0 && claimed == count);
         int fresh = isFull || !hasNew() ? 0 : addNew(count == 0 ? 0 : count - claimed, noAck, true);
-        reply.arrayFrom(mark, claimed + fresh);
+        reply.insertArrayHeader(mark, claimed + fresh);
         end();
     }
 
@@ -244,7 +244,7 @@ final class StreamDelivery {
             }
             shown++;
         }
-        reply.arrayFrom(mark, shown);
+        reply.insertArrayHeader(mark, shown);
         end();
     }
 

@@ -150,7 +150,7 @@ final class StreamIds {
             shown++;
             call.expect((long) STEPS_TO_REPLY * shown);
         }
-        reply.arrayFrom(mark, shown);
+        reply.insertArrayHeader(mark, shown);
         return shown;
     }
 }

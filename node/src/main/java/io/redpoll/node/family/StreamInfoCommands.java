@@ -181,7 +181,7 @@ public final class StreamInfoCommands implements Family {
             reply.integer(pending.count());
             shown++;
         }
-        reply.arrayFrom(mark, shown);
+        reply.insertArrayHeader(mark, shown);
     }
 
     private static void replyRead(RespWriter reply, StreamContent content, StreamGroup group) {

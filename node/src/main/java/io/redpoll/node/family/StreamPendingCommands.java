@@ -86,7 +86,7 @@ public final class StreamPendingCommands implements Family {
                 call.reply().integer(pending.count());
                 shown++;
             }
-            call.reply().arrayFrom(mark, shown);
+            call.reply().insertArrayHeader(mark, shown);
         } else {
             call.expect(group.consumers());
             summary(call.reply(), stream, group);
@@ -121,7 +121,7 @@ public final class StreamPendingCommands implements Family {
                 shown++;
             }
         }
-        reply.arrayFrom(mark, shown);
+        reply.insertArrayHeader(mark, shown);
     }
 
     final Command xclaim = writes(
@@ -167,7 +167,7 @@ public final class StreamPendingCommands implements Family {
                 shown++;
             }
         }
-        call.reply().arrayFrom(mark, shown);
+        call.reply().insertArrayHeader(mark, shown);
         if (isLastSet && call.recorded() == recorded) {
             delivery.journalLast();
         }
@@ -386,7 +386,7 @@ public final class StreamPendingCommands implements Family {
             isAtEnd = id.equals(StreamId.MAX);
             next = id.next();
         }
-        reply.arrayFrom(mark, shown);
+        reply.insertArrayHeader(mark, shown);
         reply.array(deleted.size());
         deleted.forEach(id -> reply.bulk(stream.text(id)));
         reply.insertBulk(mark, stream.text(isAtEnd ? StreamId.MIN : next));

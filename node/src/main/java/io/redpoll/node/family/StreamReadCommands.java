@@ -122,9 +122,9 @@ public final class StreamReadCommands implements Family {
     /// Writes the header of the reply, for this many streams.
     private static void end(Call call, int mark, int found) {
         if (call.reply().protocol() >= 3) {
-            call.reply().mapFrom(mark, found);
+            call.reply().insertMapHeader(mark, found);
         } else {
-            call.reply().arrayFrom(mark, found);
+            call.reply().insertArrayHeader(mark, found);
         }
     }
 

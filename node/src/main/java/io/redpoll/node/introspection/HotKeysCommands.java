@@ -225,7 +225,7 @@ public final class HotKeysCommands implements Family {
         }
         reply.array(1);
         int mark = reply.size();
-        reply.mapFrom(mark, fields(reply, last.found()));
+        reply.insertMapHeader(mark, fields(reply, last.found()));
     }
 
     /// Writes the fields and returns how many.
@@ -309,7 +309,7 @@ public final class HotKeysCommands implements Family {
             range(to, first, last);
             count++;
         }
-        to.arrayFrom(mark, count);
+        to.insertArrayHeader(mark, count);
     }
 
     private static void range(RespWriter to, int first, int last) {

@@ -180,7 +180,7 @@ public final class LatencyCommands implements Family {
                 found++;
             }
         }
-        reply.mapFrom(mark, found);
+        reply.insertMapHeader(mark, found);
     }
 
     private static void write(LatencyHistogram latency, Call call) {

@@ -108,7 +108,7 @@ public final class MemoryCommands implements Family {
             }
         }
         write(after, call);
-        call.reply().mapFrom(mark, before.size() + databases + after.size());
+        call.reply().insertMapHeader(mark, before.size() + databases + after.size());
     }
 
     private static Map<String, Number> totals(MemoryFacts.Now now) {

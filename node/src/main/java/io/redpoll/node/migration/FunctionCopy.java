@@ -59,7 +59,7 @@ final class FunctionCopy {
         try {
             return answer.get().getRefusal();
         } catch (ExecutionException failed) {
-            return PeerErrors.reason(failed);
+            return PeerErrors.describe(failed);
         } finally {
             // After a half-close, the target could keep the call and its unsent messages until the deadline.
             requests.onError(Status.CANCELLED.asException());

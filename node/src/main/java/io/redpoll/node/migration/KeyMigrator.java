@@ -453,7 +453,7 @@ public final class KeyMigrator implements AutoCloseable {
         ask(client, options.database(), WATCH, item.key);
         item.ttlMs = number(ask(client, options.database(), PTTL, item.key));
         var value = ask(client, options.database(), DUMP, item.key);
-        item.payload = isNil(value) ? null : value.take();
+        item.payload = isNil(value) ? null : value.takeBuffer();
         if (item.payload == null) {
             return groupBytes;
         }

@@ -118,7 +118,7 @@ final class KeysInDoubt implements AutoCloseable {
         if (source == null || !slots.isMaster()) {
             return "this node is no longer the master";
         }
-        var channel = peers.to(target).build();
+        var channel = peers.builderFor(target).build();
         try {
             var reply = SlotReceiverGrpc.newFutureStub(channel)
                     .deleteCopies(DeleteCopiesRequest.newBuilder()
@@ -136,7 +136,7 @@ final class KeysInDoubt implements AutoCloseable {
             }
             return "the target has changed";
         } catch (ExecutionException unanswered) {
-            return "the target does not answer: " + PeerErrors.reason(unanswered);
+            return "the target does not answer: " + PeerErrors.describe(unanswered);
         } finally {
             channel.shutdownNow();
         }

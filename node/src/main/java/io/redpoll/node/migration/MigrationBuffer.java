@@ -43,7 +43,7 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     MigrationBuffer(MemoryCeiling ceiling) {
         this.ceiling = ceiling;
         this.room = new MemoryReservation(ceiling);
-        text.checkGrowth(bytes -> requireRoom(bytes - text.size()));
+        text.setGrowthCheck(bytes -> requireRoom(bytes - text.size()));
     }
 
     /// Adds a command in RESP.
@@ -85,7 +85,7 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     private void endIfFull() {
         if (text.size() >= PIECE_BYTES) {
             fullBytes += text.size();
-            full.add(text.take());
+            full.add(text.takeBuffer());
             requireRoom(PIECE_BYTES);
             text.reserve(PIECE_BYTES + PIECE_BYTES / 4); // so that it need not grow, unless its last command is large
         }
@@ -120,7 +120,7 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
         room.close();
         var piece = full.poll();
         if (piece == null) {
-            return text.take();
+            return text.takeBuffer();
         }
         fullBytes -= piece.readableBytes();
         return piece;

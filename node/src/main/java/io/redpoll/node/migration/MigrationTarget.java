@@ -73,7 +73,7 @@ final class MigrationTarget implements AutoCloseable {
     /// Sets how long each step may take.
     void timeoutMs(long milliseconds) throws IOException {
         timeoutMs = milliseconds;
-        client.timeoutMs((int) milliseconds);
+        client.setTimeoutMs((int) milliseconds);
     }
 
     int database() {
@@ -143,7 +143,7 @@ final class MigrationTarget implements AutoCloseable {
         try {
             client.out().flush();
             reading = true;
-            return client.replies().readLine(LINE_BYTES_MAX);
+            return client.replyReader().readLine(LINE_BYTES_MAX);
         } finally {
             guard.cancel(false);
         }

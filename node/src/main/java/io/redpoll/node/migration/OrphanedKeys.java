@@ -26,7 +26,7 @@ final class OrphanedKeys {
         }
         return found.isEmpty()
                 ? ""
-                : "the target has keys in slots " + SlotRanges.text(SlotRanges.ranges(found))
+                : "the target has keys in slots " + SlotRanges.format(SlotRanges.fromBitSet(found))
                         + " that exist nowhere else, because a move key by key was interrupted. To finish it, use"
                         + " CLUSTER SETSLOT " + found.nextSetBit(0) + " MIGRATING " + target
                         + " and then cluster-cli rebalance";

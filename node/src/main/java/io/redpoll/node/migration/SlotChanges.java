@@ -234,7 +234,7 @@ final class SlotChanges implements AutoCloseable {
     private final class Request implements Arguments {
         @Override
         public int count() {
-            return requests.arguments(0);
+            return requests.argumentCount(0);
         }
 
         @Override

@@ -59,7 +59,7 @@ final class SlotFreeze {
         if (committing == null || !isOverdue()) {
             return;
         }
-        var slots = SlotRanges.text(frozen);
+        var slots = SlotRanges.format(frozen);
         committing.inDoubt(
                 "Slots " + slots + " may already belong to the target, but the sentinels have not confirmed that");
         committing = null;
@@ -79,7 +79,7 @@ final class SlotFreeze {
             return 0;
         }
         if (state.is(ServingState.SLOTS_IN_DOUBT)) {
-            LOG.log(Level.INFO, "The owner of slots {0} is known again", SlotRanges.text(frozen));
+            LOG.log(Level.INFO, "The owner of slots {0} is known again", SlotRanges.format(frozen));
         }
         frozen = List.of();
         committing = null;

@@ -68,7 +68,7 @@ public final class SlotImports implements AutoCloseable {
         for (var other : imports) {
             if (!other.state().isOver() && SlotRanges.of(other.ranges()).intersects(wanted)) {
                 throw CommandException.error("overlapping import exists for slot range: "
-                        + SlotMigrationCommands.text(SlotRanges.ranges(wanted)));
+                        + SlotMigrationCommands.text(SlotRanges.fromBitSet(wanted)));
             }
         }
         if (!threads.tryAcquire()) {
@@ -184,7 +184,8 @@ public final class SlotImports implements AutoCloseable {
             } else if (there.isEmpty()) {
                 wanted.enter(
                         SlotMigration.State.FAILED,
-                        "the source does not have these slots any more: " + SlotRanges.text(SlotRanges.ranges(left)),
+                        "the source does not have these slots any more: "
+                                + SlotRanges.format(SlotRanges.fromBitSet(left)),
                         clock.nowMs());
             } else {
                 var failure = move(there, slots);
@@ -214,7 +215,7 @@ public final class SlotImports implements AutoCloseable {
                         .move(MoveSlotsRequest.newBuilder()
                                 .setName(wanted.name)
                                 .setTargetId(self)
-                                .addAllSlots(SlotRanges.ranges(left))
+                                .addAllSlots(SlotRanges.fromBitSet(left))
                                 .build())
                         .getRefusal();
                 if (!refusal.isEmpty()) {
@@ -222,7 +223,7 @@ public final class SlotImports implements AutoCloseable {
                 }
                 return progress.getState() == MigrationProgress.State.ENDED ? progress.getMessage() : null;
             } catch (StatusRuntimeException unanswered) {
-                return PeerErrors.reason(unanswered);
+                return PeerErrors.describe(unanswered);
             }
         }
 
@@ -234,7 +235,7 @@ public final class SlotImports implements AutoCloseable {
             var open = channel;
             if (open == null || !owner.equals(source)) {
                 disconnect();
-                open = peers.to(owner).build();
+                open = peers.builderFor(owner).build();
                 channel = open;
                 source = owner;
             }

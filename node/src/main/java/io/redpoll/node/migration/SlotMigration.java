@@ -77,7 +77,7 @@ final class SlotMigration {
     }
 
     List<SlotRange> ranges() {
-        return SlotRanges.ranges(all);
+        return SlotRanges.fromBitSet(all);
     }
 
     synchronized BitSet left() {

@@ -307,7 +307,7 @@ public final class SlotMigrations implements AutoCloseable {
         }
         int failures = 0;
         var limit = new RateLimit(migration.rateMax, MonotonicClock.SYSTEM);
-        var channel = peers.to(target)
+        var channel = peers.builderFor(target)
                 .disableRetry()
                 .keepAliveTime(SILENCE_SECONDS_MAX, TimeUnit.SECONDS)
                 .keepAliveTimeout(SILENCE_SECONDS_MAX, TimeUnit.SECONDS)
@@ -325,7 +325,8 @@ public final class SlotMigrations implements AutoCloseable {
                 if (left.stream().noneMatch(slots::isOwnShard)) {
                     migration.enter(
                             SlotMigration.State.FAILED,
-                            "Slots are not served by this node any more: " + SlotRanges.text(SlotRanges.ranges(left)),
+                            "Slots are not served by this node any more: "
+                                    + SlotRanges.format(SlotRanges.fromBitSet(left)),
                             clock.nowMs());
                     return;
                 }
@@ -350,7 +351,7 @@ public final class SlotMigrations implements AutoCloseable {
                 Level.INFO,
                 "Slots {0} have moved to {1}:{2} with {3} keys. Commands on them waited {4} ms at most",
                 new Object[] {
-                    SlotRanges.text(migration.ranges()),
+                    SlotRanges.format(migration.ranges()),
                     target.getHost(),
                     Integer.toString(target.getPort()),
                     Long.toString(migration.keys()),
@@ -360,7 +361,7 @@ public final class SlotMigrations implements AutoCloseable {
 
     private void fail(SlotMigration migration, String reason) {
         LOG.log(Level.WARNING, "Slots {0} were not moved: {1}. To try again, use CLUSTER MIGRATESLOTS", new Object[] {
-            SlotRanges.text(SlotRanges.ranges(migration.left())), reason
+            SlotRanges.format(SlotRanges.fromBitSet(migration.left())), reason
         });
         migration.enter(SlotMigration.State.FAILED, reason, clock.nowMs());
     }
@@ -375,7 +376,7 @@ public final class SlotMigrations implements AutoCloseable {
         try {
             target = loadsOf(channel);
         } catch (StatusRuntimeException unanswered) {
-            return "the target does not answer: " + PeerErrors.reason(unanswered);
+            return "the target does not answer: " + PeerErrors.describe(unanswered);
         }
         var batch = nextBatch(
                 left, slots, target.hasRoomBytes() ? Math.max(STEP_BYTES_MIN, target.getRoomBytes()) : Long.MAX_VALUE);
@@ -447,7 +448,7 @@ public final class SlotMigrations implements AutoCloseable {
         var begun = propose(TransferSlots.newBuilder()
                 .setStep(Step.BEGIN)
                 .setTargetId(migration.target)
-                .addAllSlots(SlotRanges.ranges(batch)));
+                .addAllSlots(SlotRanges.fromBitSet(batch)));
         if (!begun.getAccepted()) {
             return begun.getReason();
         }

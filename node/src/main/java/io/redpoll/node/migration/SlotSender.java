@@ -345,7 +345,7 @@ final class SlotSender implements AutoCloseable {
 
         @Override
         public void onError(Throwable failure) {
-            end("the target does not answer: " + PeerErrors.reason(failure));
+            end("the target does not answer: " + PeerErrors.describe(failure));
         }
 
         @Override

@@ -52,7 +52,7 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
 
         Part(PieceQueue pieces) {
             this.pieces = pieces;
-            text.checkGrowth(bytes -> pieces.reserve(bytes - text.size()));
+            text.setGrowthCheck(bytes -> pieces.reserve(bytes - text.size()));
         }
 
         @Override
@@ -103,7 +103,7 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
         }
 
         private void endPiece() {
-            var piece = text.take();
+            var piece = text.takeBuffer();
             if (piece != null) {
                 pieces.add(piece);
             }

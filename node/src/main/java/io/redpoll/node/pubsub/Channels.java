@@ -433,12 +433,12 @@ public final class Channels {
         var session = subscriber.session();
         unsubscribe(session, Kind.SHARD_CHANNEL, name);
         var message = new RespWriter(ByteBufAllocator.DEFAULT);
-        message.protocol(session.reply().protocol());
+        message.setProtocol(session.reply().protocol());
         message.push(3);
         message.bulk(Kind.SHARD_CHANNEL.unsubscribed);
         message.bulk(name.bytes());
         message.integer(session.subscriptions().shardChannelCount());
-        session.connection().push(Objects.requireNonNull(message.take()));
+        session.connection().push(Objects.requireNonNull(message.takeBuffer()));
     }
 
     /// Whether a client may subscribe to a channel or a pattern.

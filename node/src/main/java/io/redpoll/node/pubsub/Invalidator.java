@@ -148,7 +148,7 @@ public final class Invalidator {
         var written = new byte[bytes.readableBytes()];
         bytes.readBytes(written);
         bytes.release();
-        to.reply().plain(written);
+        to.reply().rawBytes(written);
     }
 
     /// Notes that a session has read a call's keys, if the session [remembers][Session#remembersReads()] what it reads.

@@ -55,7 +55,7 @@ public final class Notifier {
 
     private void publish(String prefix, int database, Slice suffix, Slice message, boolean isExpected) {
         name.truncate(0);
-        name.plain((prefix + database + "__:").getBytes(StandardCharsets.US_ASCII));
+        name.rawBytes((prefix + database + "__:").getBytes(StandardCharsets.US_ASCII));
         name.raw(suffix.address(), suffix.length());
         channel.point(name.address(), name.size());
         if (isExpected) {

@@ -131,7 +131,7 @@ final class ElementCommandWriter {
             // Inserting the array header moves all bytes after it. To avoid that for a large element, `add` has already
             // written its header.
             if (elements > 0 && !isAlone) {
-                text.arrayFrom(mark, 2 + words * elements);
+                text.insertArrayHeader(mark, 2 + words * elements);
             }
             elements = 0;
             bytes = 0;

@@ -207,7 +207,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// Makes the next call of [#applyComplete(long, int)] begin in database 0.
     public void begin() {
         session.db(0);
-        reader.forget();
+        reader.forgetIncompleteRequest();
     }
 
     /// Applies the complete commands of a snapshot that arrives in parts. FUNCTION LOAD is kept for [#libraries()] if
@@ -225,7 +225,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     /// Parses only one command, because each parsed argument takes heap memory.
     private int applyNext(long address, int length) {
-        if (!CommandMemory.heapHasRoomFor(reader.knownArguments())) {
+        if (!CommandMemory.heapHasRoomFor(reader.parsedArgumentCount())) {
             throw new IllegalStateException("the snapshot has a command with too many arguments for the heap");
         }
         requests.clear();
@@ -346,7 +346,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// Parses the next commands of a record into `requests`, and returns the address after them.
     private long read(long from, long end) {
         requests.clear();
-        reader.forget();
+        reader.forgetIncompleteRequest();
         long next = reader.read(from, end, requests, end - from > PARSED_BYTES_MAX ? 1 : Integer.MAX_VALUE);
         if (next == from && from < end) {
             throw new IllegalStateException("a record is not a sequence of complete commands: "

@@ -91,7 +91,7 @@ public final class MasterStreamApplier implements AutoCloseable {
     /// @throws IllegalStateException if the bytes are not commands, select a database that does not exist, delete
     ///     slots, or make a command, a transaction or a reply too large
     public long run(long address, long length, BooleanSupplier isCancelled) throws InterruptedException {
-        if (!CommandMemory.heapHasRoomFor(reader.knownArguments())) {
+        if (!CommandMemory.heapHasRoomFor(reader.parsedArgumentCount())) {
             throw new IllegalStateException("it sent a command with too many arguments for the heap");
         }
         requests.clear();
@@ -112,7 +112,7 @@ public final class MasterStreamApplier implements AutoCloseable {
             if (count > 0) {
                 updateOpenBytes(count);
                 requireRoomForTransaction();
-                done = requests.end(count - 1);
+                done = requests.endAddress(count - 1);
                 requests.clear();
                 remainderReader.read(done, next, requests, Integer.MAX_VALUE);
             } else if (isCancelled.getAsBoolean()) {
@@ -130,7 +130,7 @@ public final class MasterStreamApplier implements AutoCloseable {
     /// SELECT the following commands would change the wrong database.
     private void requireDatabases() {
         for (int i = 0; i < requests.count(); i++) {
-            if (name(i).is("SELECT") && requests.arguments(i) == 2) {
+            if (name(i).is("SELECT") && requests.argumentCount(i) == 2) {
                 token.point(requests.address(i, 1), requests.length(i, 1));
                 if (!token.isLong() || token.toLong() < 0 || token.toLong() >= databases) {
                     throw new IllegalStateException("it uses database %s, and there are %d here (databases)"
@@ -176,14 +176,14 @@ public final class MasterStreamApplier implements AutoCloseable {
             openBytes = 0;
             return;
         }
-        long end = requests.end(count - 1);
+        long end = requests.endAddress(count - 1);
         for (int i = count - 1; i >= 0; i--) {
             if (name(i).is("MULTI")) {
-                openBytes = end - requests.start(i);
+                openBytes = end - requests.startAddress(i);
                 return;
             }
         }
-        openBytes += end - requests.start(0);
+        openBytes += end - requests.startAddress(0);
     }
 
     private void requireRoomForTransaction() {

@@ -40,7 +40,7 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
     /// @param nowMs the time from which the script's relative expiry times are counted
     void begin(int database, long nowMs) {
         session.db(database);
-        session.reply().protocol(2);
+        session.reply().setProtocol(2);
         startedMs = nowMs;
         startedNs = System.nanoTime();
     }

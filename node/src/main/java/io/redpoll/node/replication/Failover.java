@@ -240,7 +240,7 @@ final class Failover {
             LOG.log(
                     Level.WARNING,
                     "FAILOVER: the replica could not be asked to become the master: {0}",
-                    PeerErrors.reason(e));
+                    PeerErrors.describe(e));
             return false;
         }
     }
@@ -264,10 +264,10 @@ final class Failover {
                     LOG.log(
                             Level.WARNING,
                             "FAILOVER: the replica has not become the master: {0}",
-                            PeerErrors.reason(e));
+                            PeerErrors.describe(e));
                     return false;
                 }
-                var reason = PeerErrors.reason(e);
+                var reason = PeerErrors.describe(e);
                 if (!reason.equals(lastReason)) {
                     lastReason = reason;
                     LOG.log(
@@ -364,7 +364,7 @@ final class Failover {
     }
 
     private ManagedChannel channelTo(GrpcReplica node) {
-        return peers.to(node.host(), node.port()).build();
+        return peers.builderFor(node.host(), node.port()).build();
     }
 
     private static ShardGrpc.ShardBlockingStub stub(ManagedChannel channel) {

@@ -142,7 +142,7 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
                 refuse(admission.refusal("its address is invalid, or its ID is too long"));
                 return;
             }
-            var denial = admission.claimsMembership(hello) ? peer.user().refusal(Right.CLUSTER) : null;
+            var denial = admission.claimsMembership(hello) ? peer.user().permissionError(Right.CLUSTER) : null;
             var refusal = denial == null ? admission.admit(hello, host) : admission.refusal(denial);
             var admitted = refusal == null ? admission.register(hello, host, replicaStream, peer.eventLoop()) : null;
             if (admitted == null) {

@@ -90,7 +90,7 @@ public final class ResetCommands implements Family {
             // still ask it for keys.
             return refusal == null ? link.awaitSentinelReplacement() : refusal;
         } catch (CompletionException unanswered) {
-            return "the sentinels do not answer: " + PeerErrors.reason(unanswered);
+            return "the sentinels do not answer: " + PeerErrors.describe(unanswered);
         } catch (IOException e) {
             return "the data directory cannot be written: " + e.getMessage();
         } catch (InterruptedException e) {

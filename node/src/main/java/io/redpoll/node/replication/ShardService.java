@@ -81,7 +81,8 @@ final class ShardService extends ShardGrpc.ShardImplBase {
     @Override
     public void status(StatusRequest request, StreamObserver<StatusReply> reply) {
         var user = PeerConnection.current().user();
-        var refusal = request.getWithMap() && !user.may(Right.FAILOVER) ? user.refusal(Right.TOPOLOGY) : null;
+        var refusal =
+                request.getWithMap() && !user.hasRight(Right.FAILOVER) ? user.permissionError(Right.TOPOLOGY) : null;
         if (refusal != null) {
             reply.onError(Status.PERMISSION_DENIED.withDescription(refusal).asRuntimeException());
             return;
@@ -97,7 +98,7 @@ final class ShardService extends ShardGrpc.ShardImplBase {
             if (request.getWithMap()) {
                 var map = state.slots().map();
                 status.setMap(
-                        user.may(Right.FAILOVER)
+                        user.hasRight(Right.FAILOVER)
                                 ? map
                                 : map.toBuilder().clearUsers().build());
             }
@@ -114,7 +115,7 @@ final class ShardService extends ShardGrpc.ShardImplBase {
         return new StreamObserver<>() {
             @Override
             public void onNext(StatusRequest request) {
-                var refusal = user.refusal(Right.FAILOVER);
+                var refusal = user.permissionError(Right.FAILOVER);
                 if (refusal == null) {
                     sentinels.heard(stream, request);
                     if (request.hasLeaseTerms()) {

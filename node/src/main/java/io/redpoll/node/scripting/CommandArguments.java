@@ -26,7 +26,7 @@ final class CommandArguments {
     private int[] offsets = new int[16];
 
     CommandArguments() {
-        text.checkGrowth(bytes -> {
+        text.setGrowthCheck(bytes -> {
             if (bytes > Slice.VALUE_BYTES_MAX) {
                 throw CommandException.TEXT_TOO_LONG;
             }
@@ -50,8 +50,8 @@ final class CommandArguments {
         for (int i = 0; i < count; i++) {
             offsets[i] = text.size();
             switch (call.at(i + 1)) {
-                case LuaString string -> text.plain(string.bytes());
-                case Double number -> text.plain(argument(number).getBytes(StandardCharsets.US_ASCII));
+                case LuaString string -> text.rawBytes(string.bytes());
+                case Double number -> text.rawBytes(argument(number).getBytes(StandardCharsets.US_ASCII));
                 case null, default -> {
                     return false;
                 }

@@ -220,7 +220,7 @@ final class RedisLibrary {
         if (version != 2 && version != 3) {
             throw raise(call, "RESP version must be 2 or 3.");
         }
-        RunningScript.of(call.run()).calls.reply().protocol((int) version);
+        RunningScript.of(call.run()).calls.reply().setProtocol((int) version);
     }
 
     private static void setRepl(HostCall call) {

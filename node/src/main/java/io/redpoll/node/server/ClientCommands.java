@@ -82,8 +82,8 @@ public final class ClientCommands implements Family {
         var listed = sessions.all().stream().filter(filter::matches).sorted(Comparator.comparingLong(Session::id));
         TextReply.send(
                 call,
-                text -> listed.forEach(
-                        session -> text.plain((ClientLine.of(session) + "\n").getBytes(StandardCharsets.ISO_8859_1))));
+                text -> listed.forEach(session ->
+                        text.rawBytes((ClientLine.of(session) + "\n").getBytes(StandardCharsets.ISO_8859_1))));
     }
 
     final Command clientSetname = runs("client|setname connection-name", NOSCRIPT, LOADING, STALE)

@@ -213,7 +213,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         long max = session.isAuthenticated() ? limits.argumentBytesMax() : 0;
         if (argumentBytesMax != max) {
             argumentBytesMax = max;
-            reader.limits(max == 0 ? RespLimits.UNAUTHENTICATED : RespLimits.ofClient(max));
+            reader.setLimits(max == 0 ? RespLimits.UNAUTHENTICATED : RespLimits.ofClient(max));
         }
     }
 
@@ -438,7 +438,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                     progressNs = nowNs;
                 }
                 if (done < complete) {
-                    next = done == 0 ? from : requests.end(done - 1);
+                    next = done == 0 ? from : requests.endAddress(done - 1);
                     reader.reset(); // a protocol error is found again after the requests that wait
                 }
                 updateLimits();
@@ -538,7 +538,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 session.hold(bytes - argumentHeapBytes);
                 argumentHeapBytes = bytes;
             } catch (CommandException overLimit) {
-                reader.forget();
+                reader.forgetIncompleteRequest();
                 session.reply().error(overLimit.wire());
                 session.markClosing();
             }
@@ -727,7 +727,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         session.reply().release();
         replies.close();
         input.release();
-        reader.forget(); // a task may keep this object, and it is not charged any more
+        reader.forgetIncompleteRequest(); // a task may keep this object, and it is not charged any more
     }
 
     @Override

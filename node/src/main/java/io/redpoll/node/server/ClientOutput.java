@@ -82,7 +82,7 @@ final class ClientOutput {
 
     /// Sends the replies in the session's buffer.
     void sendReplies() {
-        var bytes = session.reply().take();
+        var bytes = session.reply().takeBuffer();
         if (bytes != null && session.isReplica()) {
             refuseToReply(bytes);
         } else if (bytes != null) {

@@ -172,7 +172,7 @@ public final class ConnectionCommands implements Family {
         if (name != null) {
             session.setName(name);
         }
-        call.reply().protocol(protocol);
+        call.reply().setProtocol(protocol);
         replyHelloInfo(call, helloInfo.role());
     }
 

@@ -30,7 +30,7 @@ public final class Info {
             names.add(call.at(i).toString());
         }
         TextReply.send(
-                call, text -> write(names, line -> text.plain((line + "\r\n").getBytes(StandardCharsets.UTF_8))));
+                call, text -> write(names, line -> text.rawBytes((line + "\r\n").getBytes(StandardCharsets.UTF_8))));
     }
 
     /// The lines of `INFO everything`.

@@ -64,7 +64,7 @@ public final class UpgradeCommands implements Family {
         if (call.count() > 2 || (isStream && !call.at(1).is("REPLICATION"))) {
             throw CommandException.SYNTAX;
         }
-        boolean mayStay = isStream && peer.may(Right.REPLICATION);
+        boolean mayStay = isStream && peer.hasRight(Right.REPLICATION);
         connection.handOver(channel -> server.accept(channel, peer, mayStay && hasOneLoop(channel)));
     }
 

@@ -84,7 +84,7 @@ public final class Session {
         this.info = new ClientInfo(nowNs);
         this.replyLimit = new ReplyLimit(this, reply, hasReplyRoomWithoutClient);
         this.dependencies = new ReplyDependencies(reply);
-        reply.checkGrowth(replyLimit);
+        reply.setGrowthCheck(replyLimit);
     }
 
     /// A session without a client, which needs no login.
@@ -457,6 +457,6 @@ public final class Session {
         subscriptions.monitor(false);
         hold(-info.name().length);
         info.clearName();
-        reply.protocol(2);
+        reply.setProtocol(2);
     }
 }

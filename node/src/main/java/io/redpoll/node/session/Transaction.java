@@ -148,7 +148,7 @@ public final class Transaction {
             add(allocator, text.address(), text.size(), call.count());
         } finally {
             text.truncate(0);
-            text.take();
+            text.takeBuffer();
         }
     }
 

@@ -40,7 +40,9 @@ class ClusterDirectivesTest {
     void replicaThatMustNotFailOverHasPriorityZero() throws IOException {
         try (var node = TestServers.start("--cluster-enabled", "yes");
                 var client = new RespClient(node.port())) {
-            var channel = PeerChannels.anonymous().to("127.0.0.1", node.port()).build();
+            var channel = PeerChannels.anonymous()
+                    .builderFor("127.0.0.1", node.port())
+                    .build();
             try {
                 var shard = ShardGrpc.newBlockingStub(channel);
                 assertEquals(
@@ -56,7 +58,9 @@ class ClusterDirectivesTest {
     @Test
     void clusterModeRefusesTheElectionsOfSentinelMonitor() throws IOException {
         try (var node = TestServers.start("--cluster-enabled", "yes")) {
-            var channel = PeerChannels.anonymous().to("127.0.0.1", node.port()).build();
+            var channel = PeerChannels.anonymous()
+                    .builderFor("127.0.0.1", node.port())
+                    .build();
             try {
                 var shard = ShardGrpc.newBlockingStub(channel);
                 var request = PromiseRequest.newBuilder()

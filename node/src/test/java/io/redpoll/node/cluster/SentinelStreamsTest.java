@@ -63,8 +63,8 @@ class SentinelStreamsTest {
     }
 
     private final class Member implements SentinelStreams.Owner {
-        final SentinelStreams streams =
-                new SentinelStreams(this, to -> PeerChannels.anonymous().to(to.host(), to.port()), clock, executor);
+        final SentinelStreams streams = new SentinelStreams(
+                this, to -> PeerChannels.anonymous().builderFor(to.host(), to.port()), clock, executor);
         final AtomicInteger received = new AtomicInteger();
         private final String id;
         private volatile ClusterMap newest = map;

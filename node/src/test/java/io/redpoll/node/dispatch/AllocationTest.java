@@ -110,9 +110,9 @@ class AllocationTest {
         for (int round = 0; round < rounds; round++) {
             for (long from = bytes.address(); from < end; ) { // a batch that takes long ends early
                 requests.clear();
-                reader.forget();
+                reader.forgetIncompleteRequest();
                 reader.read(from, end, requests, BATCH);
-                from = requests.end(dispatcher.run(session, requests) - 1);
+                from = requests.endAddress(dispatcher.run(session, requests) - 1);
             }
             reply.truncate(0);
         }

@@ -80,7 +80,7 @@ final class ManualLoop {
 
         /// All replies since the last call.
         String takeReplies() {
-            var bytes = reply.take();
+            var bytes = reply.takeBuffer();
             if (bytes == null) {
                 return "";
             }

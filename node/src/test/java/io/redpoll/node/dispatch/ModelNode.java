@@ -262,10 +262,10 @@ public final class ModelNode implements AutoCloseable {
             text.bulk(bytes(word));
         }
         requests.clear();
-        reader.forget();
+        reader.forgetIncompleteRequest();
         reader.read(text.address(), text.address() + text.size(), requests, Integer.MAX_VALUE);
         dispatcher.run(session, requests);
-        return Objects.requireNonNull(session.reply().take(), "no reply");
+        return Objects.requireNonNull(session.reply().takeBuffer(), "no reply");
     }
 
     private static byte[] bytes(Object word) {
@@ -374,11 +374,11 @@ public final class ModelNode implements AutoCloseable {
 
     private void replay(long frame, Replay into) {
         requests.clear();
-        reader.forget();
+        reader.forgetIncompleteRequest();
         reader.read(Frame.payload(frame), Frame.payload(frame) + Frame.length(frame), requests, Integer.MAX_VALUE);
         int db = Frame.db(frame);
         for (int i = 0; i < requests.count(); i++) {
-            var arguments = new Slice[requests.arguments(i)];
+            var arguments = new Slice[requests.argumentCount(i)];
             for (int argument = 0; argument < arguments.length; argument++) {
                 arguments[argument] = new Slice().point(requests.address(i, argument), requests.length(i, argument));
             }

@@ -48,7 +48,7 @@ final class Asked {
     }
 
     Asked protocol(int version) {
-        reply.protocol(version);
+        reply.setProtocol(version);
         return this;
     }
 
@@ -59,7 +59,7 @@ final class Asked {
         new RespReader(RespLimits.INTERNAL).read(bytes.address(), bytes.address() + bytes.length(), requests, 1);
         var name = Slice.of("").point(requests.address(0, 0), requests.length(0, 0));
         var command = Objects.requireNonNull(table.find(name), line);
-        if (command.hasSubcommands() && requests.arguments(0) > 1) {
+        if (command.hasSubcommands() && requests.argumentCount(0) > 1) {
             command = Objects.requireNonNull(
                     command.subcommand(Slice.of("").point(requests.address(0, 1), requests.length(0, 1))), line);
         }
@@ -73,7 +73,7 @@ final class Asked {
         } catch (CommandException e) {
             return "-" + e.getMessage();
         }
-        var written = Objects.requireNonNull(reply.take());
+        var written = Objects.requireNonNull(reply.takeBuffer());
         var text = written.toString(StandardCharsets.UTF_8);
         written.release();
         return text.replace("\r\n", " ").strip();

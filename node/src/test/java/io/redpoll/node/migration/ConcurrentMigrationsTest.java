@@ -59,7 +59,7 @@ class ConcurrentMigrationsTest {
         });
         node = TestServers.start("--cluster-enabled", "yes", "--cluster-sentinels", "127.0.0.1:" + sentinel);
         client = new RespClient(node.port());
-        channel = PeerChannels.anonymous().to("127.0.0.1", node.port()).build();
+        channel = PeerChannels.anonymous().builderFor("127.0.0.1", node.port()).build();
         self = client.ask("CLUSTER MYID").substring(1);
     }
 
@@ -182,8 +182,9 @@ class ConcurrentMigrationsTest {
                     .addNodes(entry(id, added.port(), added.port()))
                     .addShards(shard(4, id, range(0, 0)).clearSlots())
                     .build();
-            var itsChannel =
-                    PeerChannels.anonymous().to("127.0.0.1", added.port()).build();
+            var itsChannel = PeerChannels.anonymous()
+                    .builderFor("127.0.0.1", added.port())
+                    .build();
             ShardCalls.promote(itsChannel, map);
             itsChannel.shutdownNow();
             use(map);

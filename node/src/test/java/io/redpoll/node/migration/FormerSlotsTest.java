@@ -62,7 +62,7 @@ class FormerSlotsTest {
         control = new FakeControl(sentinel);
         node = TestServers.start("--cluster-enabled", "yes", "--cluster-sentinels", "127.0.0.1:" + sentinel);
         client = new RespClient(node.port());
-        channel = PeerChannels.anonymous().to("127.0.0.1", node.port()).build();
+        channel = PeerChannels.anonymous().builderFor("127.0.0.1", node.port()).build();
         self = client.ask("CLUSTER MYID").substring(1);
     }
 

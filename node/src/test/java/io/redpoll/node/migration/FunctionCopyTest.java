@@ -33,7 +33,7 @@ class FunctionCopyTest {
         var journal = new Journal(JournalConfig.defaults(Path.of(".")));
         var target = new RefusingTarget();
         int port = Ports.take();
-        var channel = PeerChannels.anonymous().to("127.0.0.1", port).build();
+        var channel = PeerChannels.anonymous().builderFor("127.0.0.1", port).build();
         try (var _ = new FakePeer(port, target);
                 var dispatch =
                         new TestDispatch(new ServingState(false, "source"), keyspace, journal, slab, Clock.SYSTEM)) {

@@ -296,7 +296,9 @@ class SlotReceiverTest {
     }
 
     private static ManagedChannel channelToTarget(TwoMasterCluster cluster) {
-        return PeerChannels.anonymous().to("127.0.0.1", cluster.target.port()).build();
+        return PeerChannels.anonymous()
+                .builderFor("127.0.0.1", cluster.target.port())
+                .build();
     }
 
     /// Begins a transfer of the slot, as a source does.

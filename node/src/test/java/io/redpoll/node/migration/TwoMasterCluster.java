@@ -92,7 +92,8 @@ public final class TwoMasterCluster implements AutoCloseable {
 
     /// Sends the newest map to a node.
     private void call(Node node, BiConsumer<ManagedChannel, ClusterMap> call) {
-        var channel = PeerChannels.anonymous().to("127.0.0.1", node.port()).build();
+        var channel =
+                PeerChannels.anonymous().builderFor("127.0.0.1", node.port()).build();
         try {
             call.accept(channel, map);
         } finally {
@@ -187,7 +188,7 @@ public final class TwoMasterCluster implements AutoCloseable {
     private static void assign(ClusterMap.Builder next, int shard, Consumer<BitSet> change) {
         var slots = SlotRanges.of(next.getShards(shard).getSlotsList());
         change.accept(slots);
-        next.getShardsBuilder(shard).clearSlots().addAllSlots(SlotRanges.ranges(slots));
+        next.getShardsBuilder(shard).clearSlots().addAllSlots(SlotRanges.fromBitSet(slots));
     }
 
     private ProposalReply answer(Proposal proposal) {
@@ -229,9 +230,9 @@ public final class TwoMasterCluster implements AutoCloseable {
                 next.clearTransfers();
                 next.getShardsBuilder(SOURCE)
                         .clearSlots()
-                        .addAllSlots(SlotRanges.ranges(left))
-                        .addAllMovedAway(SlotRanges.ranges(moved));
-                next.getShardsBuilder(TARGET).addAllSlots(SlotRanges.ranges(moved));
+                        .addAllSlots(SlotRanges.fromBitSet(left))
+                        .addAllMovedAway(SlotRanges.fromBitSet(moved));
+                next.getShardsBuilder(TARGET).addAllSlots(SlotRanges.fromBitSet(moved));
             }
             default -> next.clearTransfers();
         }

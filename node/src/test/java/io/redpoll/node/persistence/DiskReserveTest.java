@@ -67,7 +67,9 @@ class DiskReserveTest {
         }
 
         ManagedChannel channel() {
-            var channel = PeerChannels.anonymous().to("127.0.0.1", node.port()).build();
+            var channel = PeerChannels.anonymous()
+                    .builderFor("127.0.0.1", node.port())
+                    .build();
             open.add(channel::shutdownNow);
             return channel;
         }

@@ -117,7 +117,7 @@ class ChannelsTest {
 
         Listener(int protocol) {
             super("here");
-            session.reply().protocol(protocol);
+            session.reply().setProtocol(protocol);
         }
 
         void subscribe(Name... names) {

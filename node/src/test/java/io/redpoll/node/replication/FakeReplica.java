@@ -35,7 +35,7 @@ final class FakeReplica implements AutoCloseable {
     /// @param port where it answers calls of other nodes
     FakeReplica(TestNode master, int port) {
         channel = PeerChannels.anonymous()
-                .forReplication("127.0.0.1", master.port)
+                .builderForReplication("127.0.0.1", master.port)
                 .build();
         up = ReplicationGrpc.newStub(channel).stream(new StreamObserver<>() {
             @Override

@@ -205,7 +205,7 @@ class ReplicationTest {
     void masterThatLearnsOfANewerEpochStepsDown() throws Exception {
         var a = nodes.start("a", portA, AOF);
         var answers = new CompletableFuture<MasterMessage>();
-        var channel = PeerChannels.anonymous().to("127.0.0.1", portA).build();
+        var channel = PeerChannels.anonymous().builderFor("127.0.0.1", portA).build();
         var up = ReplicationGrpc.newStub(channel).stream(new StreamObserver<>() {
             @Override
             public void onNext(MasterMessage message) {

@@ -164,7 +164,7 @@ class ShutdownTest {
         private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
 
         RefusingSentinel(int nodePort) {
-            node = PeerChannels.anonymous().to("127.0.0.1", nodePort).build();
+            node = PeerChannels.anonymous().builderFor("127.0.0.1", nodePort).build();
             var heartbeats = ShardGrpc.newStub(node).watch(this);
             var heartbeat = StatusRequest.newBuilder()
                     .setSentinel(SentinelEntry.newBuilder().setHost("127.0.0.1").setPort(1))

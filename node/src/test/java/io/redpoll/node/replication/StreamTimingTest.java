@@ -105,7 +105,7 @@ class StreamTimingTest {
         }
         var snapshots = master.member.data().snapshots();
         var channel = PeerChannels.anonymous()
-                .forReplication("127.0.0.1", master.port)
+                .builderForReplication("127.0.0.1", master.port)
                 .build();
         try {
             var unread = ReplicationGrpc.newBlockingV2Stub(channel).stream();

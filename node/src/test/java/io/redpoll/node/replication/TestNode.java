@@ -236,7 +236,7 @@ public final class TestNode implements AutoCloseable {
             member.start(recovery.start((_, _) -> {}));
             timer.scheduleWithFixedDelay(member::tick, 100, 100, TimeUnit.MILLISECONDS);
             expirer.start();
-            peerServer.offer(member.services(this::take, null, null).toArray(BindableService[]::new));
+            peerServer.offerServices(member.services(this::take, null, null).toArray(BindableService[]::new));
             server = new RespServer(
                     new ConfiguredLimits(config, keyspaceConfig, users),
                     1,
@@ -246,7 +246,7 @@ public final class TestNode implements AutoCloseable {
                     dispatch::dispatcher,
                     new LoopWatch(MonotonicClock.SYSTEM));
             server.listen(serverConfig);
-            channel = peers.to("127.0.0.1", port).build();
+            channel = peers.builderFor("127.0.0.1", port).build();
             shard = ShardGrpc.newBlockingStub(channel);
             client = new TestClient(port);
         } catch (IOException e) {

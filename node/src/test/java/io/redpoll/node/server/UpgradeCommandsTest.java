@@ -163,7 +163,7 @@ class UpgradeCommandsTest {
         int count = 3_000;
         var node = TestServers.start();
         var channel = PeerChannels.anonymous()
-                .to("127.0.0.1", node.port())
+                .builderFor("127.0.0.1", node.port())
                 .flowControlWindow(1024)
                 .build();
         try (node) {

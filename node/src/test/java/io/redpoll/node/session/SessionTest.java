@@ -46,7 +46,7 @@ class SessionTest {
         for (int i = 0; i < 100; i++) {
             reply.bulk(ELEMENT);
         }
-        reply.arrayFrom(mark + 2 * ELEMENT.length, 100);
+        reply.insertArrayHeader(mark + 2 * ELEMENT.length, 100);
         assertTrue(reply.capacity() <= 10 * ELEMENT.length, () -> reply.capacity() + " bytes");
         assertTrue(session.replyLimit().endReply(mark));
         assertTrue(session.isClosing());

@@ -26,7 +26,7 @@ class TransactionTest {
         }
         transaction.release();
         command.truncate(0);
-        command.take();
+        command.takeBuffer();
         assertTrue(growths < 20);
     }
 }

@@ -23,7 +23,7 @@ public record HostAndPort(String host, int port) {
         return new HostAndPort(text.substring(0, colon), Integer.parseInt(text.substring(colon + 1)));
     }
 
-    /// Like [#parse(String)], but also accepts the format of [#display()].
+    /// Like [#parse(String)], but also accepts the format of [#displayText()].
     public static HostAndPort parseDisplayed(String text) {
         var address = parse(text);
         var host = address.host;
@@ -53,7 +53,7 @@ public record HostAndPort(String host, int port) {
     }
 
     /// The address as cluster-cli shows it: an IPv6 address has brackets, as in `[::1]:7000`.
-    public String display() {
+    public String displayText() {
         return host.contains(":") ? "[" + host + "]:" + port : toString();
     }
 

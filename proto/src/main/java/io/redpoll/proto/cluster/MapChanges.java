@@ -21,11 +21,13 @@ public final class MapChanges {
         }
         var change = MapChange.newBuilder()
                 .setAfter(before.getVersion())
-                .addAllNodes(splices(before.getNodesList(), after.getNodesList(), added::addNodes))
-                .addAllShards(splices(before.getShardsList(), after.getShardsList(), added::addShards))
-                .addAllSentinels(splices(before.getSentinelsList(), after.getSentinelsList(), added::addSentinels))
-                .addAllMoves(splices(before.getMovesList(), after.getMovesList(), added::addMoves))
-                .addAllTransfers(splices(before.getTransfersList(), after.getTransfersList(), added::addTransfers))
+                .addAllNodes(computeSplices(before.getNodesList(), after.getNodesList(), added::addNodes))
+                .addAllShards(computeSplices(before.getShardsList(), after.getShardsList(), added::addShards))
+                .addAllSentinels(
+                        computeSplices(before.getSentinelsList(), after.getSentinelsList(), added::addSentinels))
+                .addAllMoves(computeSplices(before.getMovesList(), after.getMovesList(), added::addMoves))
+                .addAllTransfers(
+                        computeSplices(before.getTransfersList(), after.getTransfersList(), added::addTransfers))
                 .setAdded(added)
                 .build();
         return apply(before, change).equals(after) ? Optional.of(change) : Optional.empty();
@@ -33,14 +35,14 @@ public final class MapChanges {
 
     /// Lists of the same size get a splice for each entry that differs. Other lists get one splice for all between
     /// their common beginning and their common end.
-    private static <T> List<Splice> splices(List<T> before, List<T> after, Consumer<T> added) {
+    private static <T> List<Splice> computeSplices(List<T> before, List<T> after, Consumer<T> onAddedEntry) {
         var splices = new ArrayList<Splice>();
         int common = Math.min(before.size(), after.size());
         if (before.size() == after.size()) {
             for (int i = 0; i < common; i++) {
                 if (!before.get(i).equals(after.get(i))) {
                     splices.add(splice(i, 1, 1));
-                    added.accept(after.get(i));
+                    onAddedEntry.accept(after.get(i));
                 }
             }
             return List.copyOf(splices);
@@ -54,7 +56,7 @@ public final class MapChanges {
                 && before.get(before.size() - 1 - tail).equals(after.get(after.size() - 1 - tail))) {
             tail++;
         }
-        after.subList(head, after.size() - tail).forEach(added);
+        after.subList(head, after.size() - tail).forEach(onAddedEntry);
         return List.of(splice(head, before.size() - head - tail, after.size() - head - tail));
     }
 
@@ -77,20 +79,20 @@ public final class MapChanges {
         var added = change.getAdded();
         var map = ClusterMap.newBuilder()
                 .setVersion(added.getVersion())
-                .addAllNodes(spliced(before.getNodesList(), change.getNodesList(), added.getNodesList()))
-                .addAllShards(spliced(before.getShardsList(), change.getShardsList(), added.getShardsList()))
+                .addAllNodes(applySplices(before.getNodesList(), change.getNodesList(), added.getNodesList()))
+                .addAllShards(applySplices(before.getShardsList(), change.getShardsList(), added.getShardsList()))
                 .addAllSentinels(
-                        spliced(before.getSentinelsList(), change.getSentinelsList(), added.getSentinelsList()))
-                .addAllMoves(spliced(before.getMovesList(), change.getMovesList(), added.getMovesList()))
+                        applySplices(before.getSentinelsList(), change.getSentinelsList(), added.getSentinelsList()))
+                .addAllMoves(applySplices(before.getMovesList(), change.getMovesList(), added.getMovesList()))
                 .addAllTransfers(
-                        spliced(before.getTransfersList(), change.getTransfersList(), added.getTransfersList()));
+                        applySplices(before.getTransfersList(), change.getTransfersList(), added.getTransfersList()));
         if (added.hasUsers() || before.hasUsers()) {
             map.setUsers(added.hasUsers() ? added.getUsers() : before.getUsers());
         }
         return map.build();
     }
 
-    private static <T> List<T> spliced(List<T> before, List<Splice> splices, List<T> added) {
+    private static <T> List<T> applySplices(List<T> before, List<Splice> splices, List<T> added) {
         if (splices.isEmpty()) {
             return before;
         }

@@ -13,7 +13,7 @@ import java.util.List;
 /// Checks a cluster map from a peer before it is saved or used. Sentinels with the same heap have lower limits.
 public final class MapCheck {
     /// The heap of a connection to another node.
-    private static final int NODE_BYTES = 16 << 10;
+    private static final int NODE_CONNECTION_BYTES = 16 << 10;
 
     /// The heap of an entry without its slots. A waiting call may keep an entry of an old map, without a charge.
     private static final int ENTRY_BYTES_MAX = 8 << 10;
@@ -31,7 +31,7 @@ public final class MapCheck {
     /// Returns the most heap that the map takes, in bytes.
     ///
     /// @throws IllegalArgumentException with the reason if the map cannot be used
-    public static long check(ClusterMap map) {
+    public static long checkAndEstimateBytes(ClusterMap map) {
         long bytes = map.getSerializedSize() + ParsedSize.of(map);
         boolean fits = bytes <= HeapBudget.PEERS.bytesMax() && hasFewEntries(map);
         require(fits, "it is too large for the heap of this node");
@@ -39,7 +39,7 @@ public final class MapCheck {
         return bytes;
     }
 
-    /// The part of [#check] that is the same with any heap. Sentinels commit no map that fails it.
+    /// The part of [#checkAndEstimateBytes] that is the same with any heap. Sentinels commit no map that fails it.
     ///
     /// @throws IllegalArgumentException with the reason
     public static void checkEntries(ClusterMap map) {
@@ -70,7 +70,8 @@ public final class MapCheck {
     }
 
     private static boolean hasFewEntries(ClusterMap map) {
-        return Math.max(map.getNodesCount(), map.getShardsCount()) <= HeapBudget.COMMANDS.bytesMax() / NODE_BYTES
+        return Math.max(map.getNodesCount(), map.getShardsCount())
+                        <= HeapBudget.COMMANDS.bytesMax() / NODE_CONNECTION_BYTES
                 && map.getShardsList().stream()
                                 .mapToLong(ShardEntry::getReplicasCount)
                                 .sum()

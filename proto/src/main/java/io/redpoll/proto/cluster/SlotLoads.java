@@ -13,7 +13,7 @@ public final class SlotLoads {
     private static final double BASELINE_PROCESSOR_SHARE = 1e-5;
 
     /// The total weight of all slots, for each of the three measures.
-    private static final double WEIGHT = 1e12;
+    private static final double WEIGHT_PER_MEASURE = 1e12;
 
     private final long[] keys = new long[HashSlot.COUNT];
     private final long[] bytes = new long[HashSlot.COUNT];
@@ -46,19 +46,19 @@ public final class SlotLoads {
     /// integer.
     public long[] weights() {
         var weights = new long[HashSlot.COUNT];
-        add(weights, slot -> keys[slot] + BASELINE_KEYS);
-        add(weights, slot -> bytes[slot] + BASELINE_BYTES);
-        add(weights, slot -> processorShares[slot] + BASELINE_PROCESSOR_SHARE);
+        addScaledShares(weights, slot -> keys[slot] + BASELINE_KEYS);
+        addScaledShares(weights, slot -> bytes[slot] + BASELINE_BYTES);
+        addScaledShares(weights, slot -> processorShares[slot] + BASELINE_PROCESSOR_SHARE);
         return weights;
     }
 
-    private static void add(long[] weights, IntToDoubleFunction cost) {
+    private static void addScaledShares(long[] weights, IntToDoubleFunction cost) {
         double all = 0;
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
             all += cost.applyAsDouble(slot);
         }
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            weights[slot] += (long) (WEIGHT * cost.applyAsDouble(slot) / all);
+            weights[slot] += (long) (WEIGHT_PER_MEASURE * cost.applyAsDouble(slot) / all);
         }
     }
 }

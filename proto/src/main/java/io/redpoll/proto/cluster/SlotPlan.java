@@ -21,7 +21,7 @@ public record SlotPlan(List<Step> steps) {
     }
 
     /// The moves that any tool has begun and that are not complete yet.
-    public static SlotPlan unfinished(ClusterMap map) {
+    public static SlotPlan ofUnfinishedMoves(ClusterMap map) {
         var byId = new HashMap<String, ShardEntry>();
         map.getShardsList().forEach(shard -> byId.put(shard.getId(), shard));
         var steps = new ArrayList<Step>();
@@ -37,28 +37,29 @@ public record SlotPlan(List<Step> steps) {
 
     /// Takes slots from some shards, in proportion to their sizes.
     ///
-    /// @param count number of slots; not more than the sources have
-    public static SlotPlan reshard(List<ShardEntry> sources, ShardEntry target, int count) {
-        int available = sources.stream().mapToInt(SlotPlan::size).sum();
-        if (count > available) {
-            throw new IllegalArgumentException("%d slots were requested, and there are %d".formatted(count, available));
+    /// @param movedSlotCount number of slots; not more than the sources have
+    public static SlotPlan reshard(List<ShardEntry> sources, ShardEntry target, int movedSlotCount) {
+        int available = sources.stream().mapToInt(SlotPlan::slotCount).sum();
+        if (movedSlotCount > available) {
+            throw new IllegalArgumentException(
+                    "%d slots were requested, and there are %d".formatted(movedSlotCount, available));
         }
         var wanted = new LinkedHashMap<ShardEntry, Integer>();
-        int left = count;
+        int left = movedSlotCount;
         int remainingAvailable = available;
         for (var source : sources) {
-            int given = (int) Math.round((double) left * size(source) / Math.max(1, remainingAvailable));
-            wanted.put(source, size(source) - given);
+            int given = (int) Math.round((double) left * slotCount(source) / Math.max(1, remainingAvailable));
+            wanted.put(source, slotCount(source) - given);
             left -= given;
-            remainingAvailable -= size(source);
+            remainingAvailable -= slotCount(source);
         }
-        wanted.put(target, size(target) + count);
-        return toward(wanted);
+        wanted.put(target, slotCount(target) + movedSlotCount);
+        return toReachSlotCounts(wanted);
     }
 
     /// Gives all shards the same number of slots, with as few moves as possible.
     public static SlotPlan rebalance(List<ShardEntry> shards) {
-        return toward(shares(shards));
+        return toReachSlotCounts(evenSlotCounts(shards));
     }
 
     /// Gives all shards about the same weight, with few moves: see [WeightBalance].
@@ -72,20 +73,20 @@ public record SlotPlan(List<Step> steps) {
     ///
     /// @param pinned slots that must not be moved
     public static SlotPlan rebalance(List<ShardEntry> shards, long[] weights, BitSet pinned) {
-        return new SlotPlan(new WeightBalance(shards, weights, pinned).steps());
+        return new SlotPlan(new WeightBalance(shards, weights, pinned).planSteps());
     }
 
     /// Gives the slots of a shard to the others, so that these have about the same number.
-    public static SlotPlan empty(ShardEntry shard, List<ShardEntry> others) {
-        var wanted = shares(others);
+    public static SlotPlan drainShard(ShardEntry shard, List<ShardEntry> others) {
+        var wanted = evenSlotCounts(others);
         wanted.put(shard, 0);
-        return toward(wanted);
+        return toReachSlotCounts(wanted);
     }
 
     /// The number of slots for each shard. If the slots cannot be divided equally, the largest shards get one more.
-    private static Map<ShardEntry, Integer> shares(List<ShardEntry> shards) {
+    private static Map<ShardEntry, Integer> evenSlotCounts(List<ShardEntry> shards) {
         var sorted = new ArrayList<>(shards);
-        sorted.sort(Comparator.comparingInt(SlotPlan::size).reversed());
+        sorted.sort(Comparator.comparingInt(SlotPlan::slotCount).reversed());
         var shares = new LinkedHashMap<ShardEntry, Integer>();
         for (int i = 0; i < sorted.size(); i++) {
             shares.put(sorted.get(i), HashSlot.COUNT / sorted.size() + (i < HashSlot.COUNT % sorted.size() ? 1 : 0));
@@ -93,18 +94,20 @@ public record SlotPlan(List<Step> steps) {
         return shares;
     }
 
-    private static SlotPlan toward(Map<ShardEntry, Integer> wanted) {
+    private static SlotPlan toReachSlotCounts(Map<ShardEntry, Integer> wantedSlotCounts) {
         var steps = new ArrayList<Step>();
         var sources = new ArrayList<Surplus>();
-        wanted.forEach((shard, count) -> {
-            if (size(shard) > count) {
-                sources.add(new Surplus(shard, SlotRanges.of(shard.getSlotsList()), size(shard) - count));
+        wantedSlotCounts.forEach((shard, count) -> {
+            if (slotCount(shard) > count) {
+                sources.add(new Surplus(shard, SlotRanges.of(shard.getSlotsList()), slotCount(shard) - count));
             }
         });
-        for (var entry : wanted.entrySet()) {
-            for (int missing = entry.getValue() - size(entry.getKey()); missing > 0 && !sources.isEmpty(); missing--) {
+        for (var entry : wantedSlotCounts.entrySet()) {
+            for (int missing = entry.getValue() - slotCount(entry.getKey());
+                    missing > 0 && !sources.isEmpty();
+                    missing--) {
                 var source = sources.getFirst();
-                steps.add(new Step(source.take(), source.shard, entry.getKey()));
+                steps.add(new Step(source.takeHighestSlot(), source.shard, entry.getKey()));
                 if (source.count == 0) {
                     sources.removeFirst();
                 }
@@ -125,7 +128,7 @@ public record SlotPlan(List<Step> steps) {
             this.count = count;
         }
 
-        int take() {
+        int takeHighestSlot() {
             int slot = slots.length() - 1;
             slots.clear(slot);
             count--;
@@ -133,12 +136,12 @@ public record SlotPlan(List<Step> steps) {
         }
     }
 
-    public static int size(ShardEntry shard) {
-        return SlotRanges.count(shard.getSlotsList());
+    public static int slotCount(ShardEntry shard) {
+        return SlotRanges.countSlots(shard.getSlotsList());
     }
 
     /// The slots to move, grouped by the names of the source shard and the target shard.
-    public Map<List<String>, BitSet> byShards() {
+    public Map<List<String>, BitSet> slotsBySourceAndTarget() {
         var pairs = new LinkedHashMap<List<String>, BitSet>();
         for (var step : steps) {
             pairs.computeIfAbsent(List.of(step.source.getName(), step.target.getName()), pair -> new BitSet())

@@ -20,13 +20,13 @@ public final class SlotRanges {
     ///
     /// As in redis-cli: the ranges end at the rounded multiples of 16384 ÷ masters, so that three masters get
     /// 0–5460, 5461–10922 and 10923–16383 (seen with redis-cli 7.0.15).
-    public static List<SlotRange> split(int masters) {
+    public static List<SlotRange> splitEvenly(int masterCount) {
         var ranges = new ArrayList<SlotRange>();
-        double each = (double) HashSlot.COUNT / masters;
+        double each = (double) HashSlot.COUNT / masterCount;
         double cursor = 0;
         int first = 0;
-        for (int master = 0; master < masters; master++) {
-            int last = master == masters - 1 ? HashSlot.COUNT - 1 : (int) Math.round(cursor + each - 1);
+        for (int master = 0; master < masterCount; master++) {
+            int last = master == masterCount - 1 ? HashSlot.COUNT - 1 : (int) Math.round(cursor + each - 1);
             ranges.add(range(first, last));
             first = last + 1;
             cursor += each;
@@ -52,12 +52,12 @@ public final class SlotRanges {
     }
 
     /// Total number of slots in the ranges.
-    public static int count(List<SlotRange> ranges) {
+    public static int countSlots(List<SlotRange> ranges) {
         return of(ranges).cardinality();
     }
 
     /// The format of CLUSTER NODES: `0-5460 5462`.
-    public static String text(List<SlotRange> ranges) {
+    public static String format(List<SlotRange> ranges) {
         return ranges.stream()
                 .map(range -> range.getFirst() == range.getLast()
                         ? Integer.toString(range.getFirst())
@@ -65,7 +65,7 @@ public final class SlotRanges {
                 .collect(Collectors.joining(" "));
     }
 
-    /// Parses the format of [#text(List)].
+    /// Parses the format of [#format(List)].
     ///
     /// @throws IllegalArgumentException if the text has another format
     public static BitSet parse(String text) {
@@ -83,7 +83,7 @@ public final class SlotRanges {
     }
 
     /// Converts slots to ascending ranges, each as long as possible.
-    public static List<SlotRange> ranges(BitSet slots) {
+    public static List<SlotRange> fromBitSet(BitSet slots) {
         var ranges = new ArrayList<SlotRange>();
         for (int first = slots.nextSetBit(0); first >= 0; ) {
             int end = slots.nextClearBit(first);

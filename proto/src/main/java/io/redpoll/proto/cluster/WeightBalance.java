@@ -21,38 +21,38 @@ final class WeightBalance {
     /// A slot counts as heavy if fewer than this many slots of the same weight would balance the two shards.
     private static final int HEAVY_SLOT_DIVISOR = 20;
 
-    private static final Comparator<Load> BY_WEIGHT = Comparator.comparingLong(load -> load.weight);
+    private static final Comparator<Load> BY_WEIGHT = Comparator.comparingLong(load -> load.totalWeight);
 
     private final List<Load> loads = new ArrayList<>();
-    private final long tolerated;
+    private final long toleratedDifference;
 
     /// @param weights weight of each slot
     /// @param pinned slots that must not be moved
     WeightBalance(List<ShardEntry> shards, long[] weights, BitSet pinned) {
         shards.forEach(shard -> loads.add(new Load(shard, weights, pinned)));
-        long all = loads.stream().mapToLong(load -> load.weight).sum();
-        tolerated = (long) (all * TOLERANCE / Math.max(1, shards.size()));
+        long all = loads.stream().mapToLong(load -> load.totalWeight).sum();
+        toleratedDifference = (long) (all * TOLERANCE / Math.max(1, shards.size()));
     }
 
-    List<Step> steps() {
+    List<Step> planSteps() {
         var steps = new ArrayList<Step>();
-        for (var step = next(); step != null; step = next()) {
+        for (var step = planNextStep(); step != null; step = planNextStep()) {
             steps.add(step);
         }
         return steps;
     }
 
     /// The next slot to move; null if no move would help.
-    private @Nullable Step next() {
+    private @Nullable Step planNextStep() {
         loads.sort(BY_WEIGHT);
         var lightest = loads.isEmpty() ? null : loads.getFirst();
         for (var source : loads.reversed()) {
-            if (lightest == null || source.weight - lightest.weight <= tolerated) {
+            if (lightest == null || source.totalWeight - lightest.totalWeight <= toleratedDifference) {
                 return null;
             }
-            int slot = source.take((source.weight - lightest.weight) / 2);
+            int slot = source.takeSlot((source.totalWeight - lightest.totalWeight) / 2);
             if (slot >= 0) {
-                lightest.weight += source.weights[slot];
+                lightest.totalWeight += source.slotWeights[slot];
                 return new Step(slot, source.shard, lightest.shard);
             }
         }
@@ -62,52 +62,53 @@ final class WeightBalance {
     /// A shard's weight and movable slots, updated as moves are planned.
     private static final class Load {
         private final ShardEntry shard;
-        private final long[] weights;
+        private final long[] slotWeights;
 
         /// The slots that can be moved. Slots that the shard receives are not moved again.
-        private final BitSet slots;
+        private final BitSet movableSlots;
 
         /// The same slots, the lightest first. Filled when it is first needed.
-        private final TreeSet<Integer> byWeight;
+        private final TreeSet<Integer> slotsByWeight;
 
-        private long weight;
+        private long totalWeight;
 
-        Load(ShardEntry shard, long[] weights, BitSet pinned) {
+        Load(ShardEntry shard, long[] slotWeights, BitSet pinned) {
             this.shard = shard;
-            this.weights = weights;
-            slots = SlotRanges.of(shard.getSlotsList());
-            weight = slots.stream().mapToLong(slot -> weights[slot]).sum();
-            slots.andNot(pinned);
-            byWeight = new TreeSet<>(
-                    Comparator.comparingLong((Integer slot) -> weights[slot]).thenComparing(Comparator.naturalOrder()));
+            this.slotWeights = slotWeights;
+            movableSlots = SlotRanges.of(shard.getSlotsList());
+            totalWeight =
+                    movableSlots.stream().mapToLong(slot -> slotWeights[slot]).sum();
+            movableSlots.andNot(pinned);
+            slotsByWeight = new TreeSet<>(Comparator.comparingLong((Integer slot) -> slotWeights[slot])
+                    .thenComparing(Comparator.naturalOrder()));
         }
 
         /// Chooses the next slot to move, and removes it.
         ///
         /// @return −1 if every slot is above the limit or has no weight
-        int take(long limit) {
-            if (byWeight.isEmpty()) {
-                slots.stream().forEach(byWeight::add);
+        int takeSlot(long weightMax) {
+            if (slotsByWeight.isEmpty()) {
+                movableSlots.stream().forEach(slotsByWeight::add);
             }
-            int slot = heaviest(limit);
-            if (slot < 0 || weights[slot] == 0) {
+            int slot = heaviestSlotUpTo(weightMax);
+            if (slot < 0 || slotWeights[slot] == 0) {
                 return -1;
             }
-            if (weights[slot] <= limit / HEAVY_SLOT_DIVISOR) {
-                slot = slots.length() - 1;
-                while (weights[slot] > limit) {
-                    slot = slots.previousSetBit(slot - 1);
+            if (slotWeights[slot] <= weightMax / HEAVY_SLOT_DIVISOR) {
+                slot = movableSlots.length() - 1;
+                while (slotWeights[slot] > weightMax) {
+                    slot = movableSlots.previousSetBit(slot - 1);
                 }
             }
-            slots.clear(slot);
-            byWeight.remove(slot);
-            weight -= weights[slot];
+            movableSlots.clear(slot);
+            slotsByWeight.remove(slot);
+            totalWeight -= slotWeights[slot];
             return slot;
         }
 
-        private int heaviest(long limit) {
-            for (var slot : byWeight.descendingSet()) {
-                if (weights[slot] <= limit) {
+        private int heaviestSlotUpTo(long weightMax) {
+            for (var slot : slotsByWeight.descendingSet()) {
+                if (slotWeights[slot] <= weightMax) {
                     return slot;
                 }
             }

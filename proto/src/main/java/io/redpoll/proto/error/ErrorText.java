@@ -19,9 +19,10 @@ import java.util.stream.Stream;
 /// Puts an exception into words for a log line or an error reply: without names of classes, and without a stack trace.
 public final class ErrorText {
     /// The prefix that Netty puts before the system's reason.
-    private static final Pattern SYSTEM_CALL = Pattern.compile("^\\w+\\([\\w.]*\\) failed( with error\\(-?\\d+\\))?: ");
+    private static final Pattern SYSTEM_CALL_PREFIX =
+            Pattern.compile("^\\w+\\([\\w.]*\\) failed( with error\\(-?\\d+\\))?: ");
 
-    private static final String TIMEOUT = "no answer in time";
+    private static final String TIMEOUT_TEXT = "no answer in time";
 
     private ErrorText() {}
 
@@ -29,36 +30,38 @@ public final class ErrorText {
     public static String of(Throwable failure) {
         var cause = failure.getCause();
         var message = failure.getMessage();
-        if (cause != null && (message == null || message.equals(cause.toString()) || isStatus(failure))) {
+        if (cause != null && (message == null || message.equals(cause.toString()) || isGrpcStatus(failure))) {
             return of(cause);
         }
-        if (isStatus(failure)) {
+        if (isGrpcStatus(failure)) {
             return of(Status.fromThrowable(failure));
         }
         return switch (failure) {
-            case FileSystemException file when file.getReason() == null -> message + ": " + kind(failure);
+            case FileSystemException file when file.getReason() == null -> message + ": " + classNameAsWords(failure);
             case UnknownHostException _ -> "cannot resolve " + message;
             case ClosedChannelException _ -> "the connection or file is closed";
-            case TimeoutException _ -> TIMEOUT;
+            case TimeoutException _ -> TIMEOUT_TEXT;
             default ->
-                message == null ? kind(failure) : SYSTEM_CALL.matcher(message).replaceFirst("");
+                message == null
+                        ? classNameAsWords(failure)
+                        : SYSTEM_CALL_PREFIX.matcher(message).replaceFirst("");
         };
     }
 
     private static String of(Status status) {
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-            return TIMEOUT;
+            return TIMEOUT_TEXT;
         }
         var code = status.getCode().name().replace('_', ' ').toLowerCase(Locale.ROOT);
         return Objects.requireNonNullElse(status.getDescription(), code);
     }
 
-    private static boolean isStatus(Throwable failure) {
+    private static boolean isGrpcStatus(Throwable failure) {
         return failure instanceof StatusRuntimeException || failure instanceof StatusException;
     }
 
     /// The words in the name of the class, such as `no such file`.
-    private static String kind(Throwable failure) {
+    private static String classNameAsWords(Throwable failure) {
         return failure.getClass()
                 .getSimpleName()
                 .replaceFirst("Exception$", "")
@@ -67,9 +70,9 @@ public final class ErrorText {
     }
 
     /// Whether the network, a peer or the disk has caused a failure. Anything else is a bug, and needs a stack trace.
-    public static boolean isExternal(Throwable failure) {
+    public static boolean hasExternalCause(Throwable failure) {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                .anyMatch(cause -> isStatus(cause)
+                .anyMatch(cause -> isGrpcStatus(cause)
                         || cause instanceof IOException
                         || cause instanceof TimeoutException
                         || cause instanceof UnresolvedAddressException

@@ -28,7 +28,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     /// The size limit for requests that carry neither data nor a cluster map.
     private static final int SMALL_REQUEST_BYTES_MAX = 256 << 10;
 
-    private static final Set<String> WITH_LARGE_REQUESTS = Set.of(
+    private static final Set<String> LARGE_REQUEST_METHODS = Set.of(
             "redpoll.control.Bus/Deliver",
             "redpoll.control.Control/Propose",
             "redpoll.control.Control/Watch",
@@ -39,7 +39,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             "redpoll.shard.SlotReceiver/Receive");
 
     /// A node keeps these requests after their calls, without a charge. So they must also be small after parsing.
-    private static final Set<String> WITH_RETAINED_REQUESTS =
+    private static final Set<String> RETAINED_REQUEST_METHODS =
             Set.of("redpoll.shard.Replication/Stream", "redpoll.shard.Shard/Agree", "redpoll.shard.Shard/Watch");
 
     /// This much is part of the charge for the call, so that heartbeats and acknowledgements always fit.
@@ -53,90 +53,91 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     private static final int RETRY_MS = 10;
 
-    private static final Status NO_ROOM = Status.RESOURCE_EXHAUSTED.withDescription("there is no memory for a reply");
+    private static final Status NO_MEMORY_STATUS =
+            Status.RESOURCE_EXHAUSTED.withDescription("there is no memory for a reply");
 
     private static final Logger LOG = Logger.getLogger(BoundedCall.class.getName());
 
     private final PeerConnection connection = PeerConnection.current();
     private final PeerMemory.Usage usage = connection.usage();
-    private final AtomicLong unsentBytes = new AtomicLong();
+    private final AtomicLong unsentOverheadBytes = new AtomicLong();
     private final MethodDescriptor<Q, R> method;
     private final Replies replies;
     private final boolean isReplication;
 
     /// Dropped at the end of the call, because it may refer to a request, and the peer can keep the stream open.
-    private ServerCall.Listener<Q> service;
+    private ServerCall.Listener<Q> serviceListener;
 
     /// The size of the large replies that wait in buffers; negative after the call.
-    private final AtomicLong replyBytes = new AtomicLong();
+    private final AtomicLong bufferedReplyBytes = new AtomicLong();
 
     private long requestBytes;
-    private boolean isFirst = true;
+    private boolean isFirstRequest = true;
     private boolean isRefused;
 
     /// Whether the service has ended the call. gRPC delivers requests until it has sent that end to the peer.
-    private volatile boolean isClosed;
+    private volatile boolean isClosedByService;
 
     @SuppressWarnings("unchecked") // a ServerCall has no requests, only their type
     BoundedCall(ServerMethodDefinition<Q, R> definition, ServerCall<InputStream, R> call, Metadata headers) {
         replies = new Replies((ServerCall<Q, R>) call);
         method = definition.getMethodDescriptor();
         isReplication = method.getFullMethodName().equals("redpoll.shard.Replication/Stream");
-        service = definition.getServerCallHandler().startCall(replies, headers);
+        serviceListener = definition.getServerCallHandler().startCall(replies, headers);
         usage.beginCall();
     }
 
     @Override
     public void onMessage(InputStream encoded) {
         // gRPC keeps a single request until the call ends, and a master keeps the first message of a replica.
-        boolean isKept = method.getType().clientSendsOneMessage() || (isFirst && isReplication);
-        if (isFirst && !method.getType().clientSendsOneMessage()) {
-            requireRoomForReply();
+        boolean isKept = method.getType().clientSendsOneMessage() || (isFirstRequest && isReplication);
+        if (isFirstRequest && !method.getType().clientSendsOneMessage()) {
+            awaitRoomOrEndCall();
         }
-        isFirst = false;
+        isFirstRequest = false;
         long before = requestBytes;
         try {
-            if (!isRefused && !isClosed) {
-                service.onMessage(parse(encoded));
+            if (!isRefused && !isClosedByService) {
+                serviceListener.onMessage(parse(encoded));
             }
         } catch (InvalidProtocolBufferException | RuntimeException thrown) {
-            fail(thrown);
+            failCall(thrown);
         } catch (IOException refused) {
             isRefused = true;
             connection.refuse("bad request for " + method.getFullMethodName() + ": " + refused.getMessage());
         } finally {
             if (!isKept) {
-                releaseDownTo(before);
+                releaseRequestBytesDownTo(before);
             }
         }
     }
 
     /// Ends the call. If the exception reached gRPC, it would do so while another thread may be sending.
-    private void fail(Exception thrown) {
+    private void failCall(Exception thrown) {
         isRefused = true;
         boolean isMalformed = thrown instanceof InvalidProtocolBufferException
                 || thrown.getCause() instanceof InvalidProtocolBufferException;
         if (!isMalformed) {
             LOG.log(Level.SEVERE, "A call of " + method.getFullMethodName() + " has failed", thrown);
         }
-        replies.end(
+        replies.closeOnce(
                 Status.UNKNOWN.withDescription(isMalformed ? "malformed request" : "the call has failed"),
                 new Metadata());
     }
 
     private Q parse(InputStream encoded) throws IOException {
         int length = encoded.available();
-        if (length > SMALL_REQUEST_BYTES_MAX && !WITH_LARGE_REQUESTS.contains(method.getFullMethodName())) {
+        if (length > SMALL_REQUEST_BYTES_MAX && !LARGE_REQUEST_METHODS.contains(method.getFullMethodName())) {
             throw new IOException("it is too large");
         }
-        return MessageParser.parse(method.getRequestMarshaller(), encoded, this::charge);
+        return MessageParser.parse(method.getRequestMarshaller(), encoded, this::chargeRequestBytes);
     }
 
-    private void charge(long bytes) throws IOException {
+    private void chargeRequestBytes(long bytes) throws IOException {
         if (bytes <= PREPAID_BYTES) {
             return;
         }
-        boolean isRetained = WITH_RETAINED_REQUESTS.contains(method.getFullMethodName());
+        boolean isRetained = RETAINED_REQUEST_METHODS.contains(method.getFullMethodName());
         if (requestBytes + bytes > HeapBudget.PEERS.bytesMax()
                 || (isRetained && bytes > ParsedSize.RETAINED_BYTES_MAX)) {
             throw new IOException("it is too large for the heap");
@@ -154,7 +155,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         requestBytes += bytes;
     }
 
-    private void releaseDownTo(long bytes) {
+    private void releaseRequestBytesDownTo(long bytes) {
         if (requestBytes > bytes) {
             usage.releaseMessage(requestBytes - bytes);
             requestBytes = bytes;
@@ -164,11 +165,11 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     /// Ends the call unless evicted connections are closed soon. Otherwise many threads would make replies faster than
     /// the event loops free them. The wait comes before the service runs, because a reply may take much heap.
     /// If the peer has left, the service does not run, so that its queued calls cause no more work.
-    private void requireRoomForReply() {
+    private void awaitRoomOrEndCall() {
         for (int waitedMs = 0; Thread.currentThread().isVirtual() && usage.mustWaitForRoom(); waitedMs += RETRY_MS) {
             if (waitedMs >= WAIT_MS_MAX) {
                 isRefused = true;
-                replies.end(NO_ROOM, new Metadata());
+                replies.closeOnce(NO_MEMORY_STATUS, new Metadata());
                 return;
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
@@ -180,26 +181,26 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     public void onHalfClose() {
         try {
             if (method.getType().clientSendsOneMessage()) {
-                requireRoomForReply();
+                awaitRoomOrEndCall();
             }
             if (!isRefused) {
-                service.onHalfClose();
+                serviceListener.onHalfClose();
             }
         } catch (RuntimeException thrown) {
-            fail(thrown);
+            failCall(thrown);
         }
     }
 
     @Override
     public void onReady() {
-        if (replies.isReady() && replyBytes.get() > 0) {
-            usage.charge(0, -replyBytes.getAndSet(0));
+        if (replies.isReady() && bufferedReplyBytes.get() > 0) {
+            usage.charge(0, -bufferedReplyBytes.getAndSet(0));
         }
         releaseUnsent();
         try {
-            service.onReady();
+            serviceListener.onReady();
         } catch (RuntimeException thrown) {
-            fail(thrown);
+            failCall(thrown);
         }
     }
 
@@ -208,10 +209,10 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         releaseAll().onCancel();
     }
 
-    /// A call that has [failed][#fail] is complete, too. The service must then clean up.
+    /// A call that has [failed][#failCall] is complete, too. The service must then clean up.
     @Override
     public void onComplete() {
-        if (isClosed) {
+        if (isClosedByService) {
             releaseAll().onComplete();
         } else {
             onCancel();
@@ -221,16 +222,16 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     /// @return the service, for its last callback
     private ServerCall.Listener<Q> releaseAll() {
         usage.endCall();
-        releaseDownTo(0);
+        releaseRequestBytesDownTo(0);
         releaseUnsent();
-        usage.charge(0, -replyBytes.getAndSet(Long.MIN_VALUE));
-        var former = service;
-        service = new EndedCall<>();
+        usage.charge(0, -bufferedReplyBytes.getAndSet(Long.MIN_VALUE));
+        var former = serviceListener;
+        serviceListener = new EndedCall<>();
         return former;
     }
 
     private void releaseUnsent() {
-        usage.charge(-unsentBytes.getAndSet(0), 0);
+        usage.charge(-unsentOverheadBytes.getAndSet(0), 0);
     }
 
     private static final class EndedCall<Q> extends ServerCall.Listener<Q> {}
@@ -263,18 +264,18 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             int bytes = isReplication ? 0 : ((Message) reply).getSerializedSize();
             // UnsentFrames charges a reply, too, but only when the event loop gets to it.
             int bytesMin = method.getType().serverSendsOneMessage() ? PREPAID_BYTES : LARGE_REPLY_BYTES;
-            if (bytes >= bytesMin && usage.refusesReplies()) {
-                end(NO_ROOM, new Metadata());
+            if (bytes >= bytesMin && usage.mustDropReplies()) {
+                closeOnce(NO_MEMORY_STATUS, new Metadata());
                 return;
             }
-            if (bytes >= bytesMin && replyBytes.getAndAdd(bytes) >= 0) {
+            if (bytes >= bytesMin && bufferedReplyBytes.getAndAdd(bytes) >= 0) {
                 usage.charge(0, bytes);
                 if (usage.isClosed()) {
                     return;
                 }
             }
             if (!isReady() && !isCancelled()) {
-                unsentBytes.addAndGet(InboundFrames.BUFFER_OVERHEAD_BYTES);
+                unsentOverheadBytes.addAndGet(InboundFrames.BUFFER_OVERHEAD_BYTES);
                 usage.charge(InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
             }
             synchronized (this) {
@@ -286,11 +287,11 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
         @Override
         public void close(Status status, Metadata trailers) {
-            isClosed = true;
-            end(status, trailers);
+            isClosedByService = true;
+            closeOnce(status, trailers);
         }
 
-        synchronized void end(Status status, Metadata trailers) {
+        synchronized void closeOnce(Status status, Metadata trailers) {
             if (!hasEnded) {
                 hasEnded = true;
                 super.close(status, trailers);

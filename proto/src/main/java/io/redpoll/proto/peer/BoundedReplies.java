@@ -23,13 +23,13 @@ import java.util.function.BooleanSupplier;
 /// Charges the replies of other processes before they are parsed. A reply that does not fit cancels its call.
 final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marshaller<InputStream> {
     /// Charged even if requests have used up the share, so that only a nearly full heap interrupts replication.
-    private static final HeapAccount HEAP = HeapBudget.PEERS.openAccount();
+    private static final HeapAccount HEAP_ACCOUNT = HeapBudget.PEERS.openAccount();
 
     /// Smaller amounts are not charged, so that heartbeats and votes always fit.
-    private static final int FREE_BYTES = 4 << 10;
+    private static final int UNCHARGED_BYTES_MAX = 4 << 10;
 
     /// The limit for the state of a node, which a sentinel keeps for each node.
-    private static final int STATE_BYTES_MAX = 32 << 10;
+    private static final int NODE_STATE_BYTES_MAX = 32 << 10;
 
     private static final int TEXT_LENGTH_MAX = 4 << 10;
 
@@ -39,18 +39,18 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
         var unparsed = next.newCall(
                 method.toBuilder(method.getRequestMarshaller(), this).build(), options);
         return new SimpleForwardingClientCall<>((ClientCall<Q, R>) unparsed) {
-            private volatile boolean isState = "redpoll.shard.Shard".equals(method.getServiceName())
+            private volatile boolean expectsNodeState = "redpoll.shard.Shard".equals(method.getServiceName())
                     && !"GiveSlot".equals(method.getBareMethodName());
 
             @Override
             public void start(Listener<R> listener, Metadata headers) {
-                unparsed.start(new Receiver<>(unparsed, method, listener, () -> isState), headers);
+                unparsed.start(new Receiver<>(unparsed, method, listener, () -> expectsNodeState), headers);
             }
 
             @Override
             public void sendMessage(Q request) {
-                if (isState && request instanceof StatusRequest status && status.getWithMap()) {
-                    isState = false;
+                if (expectsNodeState && request instanceof StatusRequest status && status.getWithMap()) {
+                    expectsNodeState = false;
                 }
                 super.sendMessage(request);
             }
@@ -70,7 +70,7 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
     /// Truncates the reason of a reply and its other texts, and drops its unknown fields, because the caller may keep
     /// them after the charge has ended. A reply without such texts stays as it is: it is a map, or data.
     @SuppressWarnings("unchecked") // a builder makes a message of the same class
-    static <R> R withShortTexts(R reply) {
+    static <R> R withTruncatedTexts(R reply) {
         var message = (Message) reply;
         Message.Builder shortened = null;
         for (var field : message.getDescriptorForType().getFields()) {
@@ -91,35 +91,35 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
     private static final class Receiver<R> extends ClientCall.Listener<InputStream> {
         private final ClientCall<?, ?> call;
         private final MethodDescriptor<?, R> method;
-        private final BooleanSupplier isState;
+        private final BooleanSupplier expectsNodeState;
         private long chargedBytes;
 
         /// Dropped at the end of the call, because Netty keeps the stream until the server has read its end.
-        private ClientCall.Listener<R> caller;
+        private ClientCall.Listener<R> callerListener;
 
         Receiver(
                 ClientCall<?, ?> call,
                 MethodDescriptor<?, R> method,
-                ClientCall.Listener<R> caller,
-                BooleanSupplier isState) {
+                ClientCall.Listener<R> callerListener,
+                BooleanSupplier expectsNodeState) {
             this.call = call;
             this.method = method;
-            this.caller = caller;
-            this.isState = isState;
+            this.callerListener = callerListener;
+            this.expectsNodeState = expectsNodeState;
         }
 
         @Override
         public void onMessage(InputStream encoded) {
             try {
                 var reply = MessageParser.parse(method.getResponseMarshaller(), encoded, this::charge);
-                caller.onMessage(chargedBytes > 0 ? withShortTexts(reply) : reply);
+                callerListener.onMessage(chargedBytes > 0 ? withTruncatedTexts(reply) : reply);
             } catch (IOException refused) {
-                throw abort(new UncheckedIOException(refused));
+                throw abortCall(new UncheckedIOException(refused));
             } catch (RuntimeException thrown) {
-                throw abort(thrown);
+                throw abortCall(thrown);
             } finally {
                 if (!method.getType().serverSendsOneMessage()) { // gRPC keeps a single reply until the call ends
-                    release();
+                    releaseCharge();
                 }
             }
         }
@@ -127,51 +127,54 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
         /// gRPC cancels a call whose listener throws. But that has no effect once the connection has ended,
         /// and a call with unread replies would never end. A request for no replies makes the decoder fail,
         /// which drops them. It runs as a task, because the decoder may be the caller.
-        private RuntimeException abort(RuntimeException thrown) {
+        private RuntimeException abortCall(RuntimeException thrown) {
             PeerLoops.SHARED.execute(() -> call.request(0));
             return thrown;
         }
 
         private void charge(long bytes) throws IOException {
-            if (bytes > FREE_BYTES) {
-                HEAP.charge(bytes);
+            if (bytes > UNCHARGED_BYTES_MAX) {
+                HEAP_ACCOUNT.charge(bytes);
                 chargedBytes += bytes;
                 // A sentinel has room for one state of each node, which comes in a stream.
-                boolean isPrepaid = isState.getAsBoolean() && !method.getType().serverSendsOneMessage();
-                if ((isState.getAsBoolean() && chargedBytes > STATE_BYTES_MAX)
-                        || (!isPrepaid && (HEAP.usedBytes() > HEAP.bytesMax() || MeasuredHeap.isExhaustedBy(bytes)))) {
-                    release();
+                boolean isPrepaid =
+                        expectsNodeState.getAsBoolean() && !method.getType().serverSendsOneMessage();
+                if ((expectsNodeState.getAsBoolean() && chargedBytes > NODE_STATE_BYTES_MAX)
+                        || (!isPrepaid
+                                && (HEAP_ACCOUNT.usedBytes() > HEAP_ACCOUNT.bytesMax()
+                                        || MeasuredHeap.isExhaustedBy(bytes)))) {
+                    releaseCharge();
                     throw new IOException("its reply is too large for the heap");
                 }
             }
         }
 
-        private void release() {
+        private void releaseCharge() {
             if (chargedBytes > 0) {
-                HEAP.release(chargedBytes);
+                HEAP_ACCOUNT.release(chargedBytes);
                 chargedBytes = 0;
             }
         }
 
         @Override
         public void onHeaders(Metadata headers) {
-            caller.onHeaders(headers);
+            callerListener.onHeaders(headers);
         }
 
         @Override
         public void onReady() {
             try {
-                caller.onReady();
+                callerListener.onReady();
             } catch (RuntimeException thrown) {
-                throw abort(thrown);
+                throw abortCall(thrown);
             }
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            release();
-            var former = caller;
-            caller = new ClientCall.Listener<>() {};
+            releaseCharge();
+            var former = callerListener;
+            callerListener = new ClientCall.Listener<>() {};
             former.onClose(status, trailers);
         }
     }

@@ -20,13 +20,13 @@ import java.util.concurrent.atomic.AtomicLong;
 /// does not fit fails with RESOURCE_EXHAUSTED. The sender of a stream must limit its messages itself.
 final class BoundedRequests implements ClientInterceptor {
     /// A single request may be larger.
-    static final long BYTES_MAX = Math.max(8 << 20, HeapBudget.PEERS.bytesMax());
+    static final long IN_FLIGHT_BYTES_MAX = Math.max(8 << 20, HeapBudget.PEERS.bytesMax());
 
     /// Smaller requests are not counted, so that heartbeats and votes always fit.
-    private static final int FREE_BYTES = 16 << 10;
+    private static final int UNCOUNTED_BYTES_MAX = 16 << 10;
 
     /// By service, so that nodes which do not read cannot hold up the entries of Raft.
-    private static final Map<String, AtomicLong> USED_BYTES = new ConcurrentHashMap<>();
+    private static final Map<String, AtomicLong> USED_BYTES_BY_SERVICE = new ConcurrentHashMap<>();
 
     private static final Status REFUSAL =
             Status.RESOURCE_EXHAUSTED.withDescription("too many large requests are in progress");
@@ -38,7 +38,8 @@ final class BoundedRequests implements ClientInterceptor {
             return call;
         }
         return new CountedCall<>(
-                call, USED_BYTES.computeIfAbsent(String.valueOf(method.getServiceName()), _ -> new AtomicLong()));
+                call,
+                USED_BYTES_BY_SERVICE.computeIfAbsent(String.valueOf(method.getServiceName()), _ -> new AtomicLong()));
     }
 
     private static final class CountedCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
@@ -61,7 +62,7 @@ final class BoundedRequests implements ClientInterceptor {
             var releasing = new SimpleForwardingClientCallListener<>(listener) {
                 @Override
                 public void onClose(Status status, Metadata trailers) {
-                    release();
+                    releaseBytes();
                     super.onClose(isRefused ? REFUSAL : status, trailers);
                 }
             };
@@ -71,7 +72,7 @@ final class BoundedRequests implements ClientInterceptor {
         @Override
         public void sendMessage(Q request) {
             int bytes = request instanceof MessageLite message ? message.getSerializedSize() : 0;
-            isRefused = bytes > FREE_BYTES && !tryCount(bytes);
+            isRefused = bytes > UNCOUNTED_BYTES_MAX && !tryReserveBytes(bytes);
             if (isRefused) {
                 cancel(REFUSAL.getDescription(), null);
             } else {
@@ -86,12 +87,12 @@ final class BoundedRequests implements ClientInterceptor {
             }
         }
 
-        private synchronized boolean tryCount(int bytes) {
+        private synchronized boolean tryReserveBytes(int bytes) {
             if (isClosed) {
                 return false;
             }
             long otherBytes = usedBytes.getAndAdd(bytes);
-            if (otherBytes > 0 && otherBytes + bytes > BYTES_MAX) {
+            if (otherBytes > 0 && otherBytes + bytes > IN_FLIGHT_BYTES_MAX) {
                 usedBytes.addAndGet(-bytes);
                 return false;
             }
@@ -99,7 +100,7 @@ final class BoundedRequests implements ClientInterceptor {
             return true;
         }
 
-        private synchronized void release() {
+        private synchronized void releaseBytes() {
             isClosed = true;
             usedBytes.addAndGet(-countedBytes);
         }

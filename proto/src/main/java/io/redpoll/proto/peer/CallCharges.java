@@ -13,12 +13,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Runs the calls on virtual threads, and tells [InboundStreams] when each has ended.
 final class CallCharges extends ServerStreamTracer.Factory implements Executor {
     /// The connection whose frame the current event loop gives to gRPC.
-    static final ScopedValue<InboundStreams> READING = ScopedValue.newInstance();
+    static final ScopedValue<InboundStreams> CURRENT_STREAMS = ScopedValue.newInstance();
 
     /// The heap of a call with a waiting thread.
     private static final int THREAD_BYTES = 8 << 10;
 
-    private final ThreadFactory threads = Thread.ofVirtual().name("rpc-", 0).factory();
+    private final ThreadFactory threadFactory =
+            Thread.ofVirtual().name("rpc-", 0).factory();
     private final AtomicInteger threadCount = new AtomicInteger();
 
     private final PeerMemory memory;
@@ -28,27 +29,27 @@ final class CallCharges extends ServerStreamTracer.Factory implements Executor {
     }
 
     /// Also reports when Netty closes a stream. That can be long after the call, if the peer does not read.
-    static void followStreams(Http2Connection connection) {
-        var end = connection.newKey();
+    static void trackStreamClosing(Http2Connection connection) {
+        var endTaskKey = connection.newKey();
         connection.addListener(new Http2ConnectionAdapter() {
             @Override
             public void onStreamActive(Http2Stream stream) {
-                stream.setProperty(end, READING.get().endOfNewest());
+                stream.setProperty(endTaskKey, CURRENT_STREAMS.get().newestStreamEndTask());
             }
 
             @Override
             public void onStreamClosed(Http2Stream stream) {
-                stream.<Runnable>getProperty(end).run();
+                stream.<Runnable>getProperty(endTaskKey).run();
             }
         });
     }
 
     @Override
     public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-        var streams = READING.get();
-        var end = streams.endOfNewest();
+        var streams = CURRENT_STREAMS.get();
+        var end = streams.newestStreamEndTask();
         // A cancelled call may still have its thread and its connection, so these have a limit of their own.
-        if ((long) THREAD_BYTES * threadCount.get() + memory.closedBytes() > memory.bytesMax()) {
+        if ((long) THREAD_BYTES * threadCount.get() + memory.closedConnectionBytes() > memory.bytesMax()) {
             streams.usage().evict();
         }
         return new ServerStreamTracer() {
@@ -62,7 +63,7 @@ final class CallCharges extends ServerStreamTracer.Factory implements Executor {
     @Override
     public void execute(Runnable task) {
         threadCount.incrementAndGet();
-        threads.newThread(() -> run(task)).start();
+        threadFactory.newThread(() -> run(task)).start();
     }
 
     private void run(Runnable task) {

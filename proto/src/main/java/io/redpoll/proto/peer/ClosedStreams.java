@@ -15,7 +15,7 @@ final class ClosedStreams extends Http2ConnectionAdapter {
     private final PeerMemory.Usage usage;
 
     /// Netty's own set cannot be visited while it closes a stream.
-    private final Set<Http2Stream> open = new LinkedHashSet<>();
+    private final Set<Http2Stream> openStreams = new LinkedHashSet<>();
 
     private long chargedBytes;
 
@@ -30,13 +30,14 @@ final class ClosedStreams extends Http2ConnectionAdapter {
 
     @Override
     public void onStreamActive(Http2Stream stream) {
-        open.add(stream);
+        openStreams.add(stream);
     }
 
     @Override
     public void onStreamClosed(Http2Stream stream) {
-        open.remove(stream);
-        long moreBytes = open.stream().anyMatch(flowControl::hasFlowControlled) ? PeerMemory.CALL_BYTES : -chargedBytes;
+        openStreams.remove(stream);
+        long moreBytes =
+                openStreams.stream().anyMatch(flowControl::hasFlowControlled) ? PeerMemory.CALL_BYTES : -chargedBytes;
         chargedBytes += moreBytes;
         usage.charge(moreBytes, 0);
     }

@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
 final class HostResolver extends NameResolver {
     private static final String SCHEME = "host-lookups";
     private static final Args.Key<Target> TARGET = Args.Key.create("target");
-    private static final Pattern PLAIN_HOST = Pattern.compile("[-A-Za-z0-9.:%\\[\\]]*");
+    private static final Pattern URI_SAFE_HOST = Pattern.compile("[-A-Za-z0-9.:%\\[\\]]*");
 
     /// The authority of a host that is not valid in a URI.
-    private static final String OTHER_AUTHORITY = "peer";
+    private static final String FALLBACK_AUTHORITY = "peer";
 
     static {
         NameResolverRegistry.getDefaultRegistry().register(new Provider());
@@ -44,10 +44,10 @@ final class HostResolver extends NameResolver {
     private final Function<String, HostLookups> lookups;
     private final SynchronizationContext context;
     private @Nullable Listener2 listener;
-    private @Nullable CompletableFuture<List<InetAddress>> lookup;
+    private @Nullable CompletableFuture<List<InetAddress>> runningLookup;
 
     /// The addresses that the channel has; null if it has none.
-    private @Nullable List<InetAddress> reported;
+    private @Nullable List<InetAddress> reportedAddresses;
 
     private HostResolver(Target target, SynchronizationContext context) {
         this.host = target.address().getHostString();
@@ -60,7 +60,7 @@ final class HostResolver extends NameResolver {
     ///
     /// @param lookups called with the host for each lookup
     /// @param port may come from a peer; if it is out of range, each connection is refused
-    static NettyChannelBuilder channelTo(String host, int port, Function<String, HostLookups> lookups) {
+    static NettyChannelBuilder newChannelBuilder(String host, int port, Function<String, HostLookups> lookups) {
         var address = InetSocketAddress.createUnresolved(host, port < 0 || port > 0xffff ? 0 : port);
         return NettyChannelBuilder.forTarget(SCHEME + ":///peer", InsecureChannelCredentials.create())
                 .setNameResolverArg(TARGET, new Target(address, lookups));
@@ -69,11 +69,11 @@ final class HostResolver extends NameResolver {
     @Override
     public String getServiceAuthority() {
         try {
-            return PLAIN_HOST.matcher(host).matches()
+            return URI_SAFE_HOST.matcher(host).matches()
                     ? new URI(null, null, host, port, null, null, null).getAuthority()
-                    : OTHER_AUTHORITY;
+                    : FALLBACK_AUTHORITY;
         } catch (URISyntaxException invalid) {
-            return OTHER_AUTHORITY;
+            return FALLBACK_AUTHORITY;
         }
     }
 
@@ -85,18 +85,19 @@ final class HostResolver extends NameResolver {
 
     @Override
     public void refresh() {
-        if (listener != null && lookup == null) {
-            lookup = lookups.apply(host).lookUp(host);
-            var _ = lookup.whenComplete((found, failure) -> context.execute(() -> report(found, failure)));
+        if (listener != null && runningLookup == null) {
+            runningLookup = lookups.apply(host).lookUp(host);
+            var _ = runningLookup.whenComplete(
+                    (found, failure) -> context.execute(() -> reportLookupResult(found, failure)));
         }
     }
 
-    private void report(@Nullable List<InetAddress> found, @Nullable Throwable failure) {
-        lookup = null;
-        if (listener == null || (found != null && found.equals(reported))) {
+    private void reportLookupResult(@Nullable List<InetAddress> found, @Nullable Throwable failure) {
+        runningLookup = null;
+        if (listener == null || (found != null && found.equals(reportedAddresses))) {
             return;
         }
-        reported = found;
+        reportedAddresses = found;
         StatusOr<List<EquivalentAddressGroup>> addresses = found == null
                 ? StatusOr.fromStatus(Status.UNAVAILABLE
                         .withDescription("Unable to resolve host " + host)
@@ -111,8 +112,8 @@ final class HostResolver extends NameResolver {
     @Override
     public void shutdown() {
         listener = null;
-        if (lookup != null) {
-            lookup.cancel(false);
+        if (runningLookup != null) {
+            runningLookup.cancel(false);
         }
     }
 

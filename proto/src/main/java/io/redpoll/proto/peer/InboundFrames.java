@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// gRPC merges a run of small frames into a copy on the heap when a large frame follows, and releases them. It keeps
 /// the large frame as long as that copy, so the large frame takes over their charges. Only a cancelled call can keep a
-/// copy longer: see [PeerMemory.Usage#noteCopy].
+/// copy longer: see [PeerMemory.Usage#recordFrameCopy].
 final class InboundFrames extends ChannelDuplexHandler {
     // RFC 9113: after the preface, each frame has a header that begins with the length of its payload, in 24 bits.
     private static final int PREFACE_BYTES = 24;
@@ -39,10 +39,10 @@ final class InboundFrames extends ChannelDuplexHandler {
     /// Frames up to this size are on the heap, which is faster to allocate.
     private static final int HEAP_FRAME_BYTES_MAX = 128;
 
-    /// gRPC may hold this many frames, and one more for each [#AVERAGE_BYTES_MIN] in them.
+    /// gRPC may hold this many frames, and one more for each [#AVERAGE_FRAME_BYTES_MIN] in them.
     private static final int SMALL_FRAMES_MAX = 48;
 
-    private static final int AVERAGE_BYTES_MIN = 4 << 10;
+    private static final int AVERAGE_FRAME_BYTES_MIN = 4 << 10;
 
     /// A shorter frame is never large for gRPC's `CompositeReadableBuffer`.
     private static final int LARGE_FRAME_BYTES_MIN = HEADER_BYTES + 1024;
@@ -54,26 +54,26 @@ final class InboundFrames extends ChannelDuplexHandler {
     static final int COPYABLE_FRAMES_MAX = 900;
 
     /// gRPC may queue a task for each frame, and these tasks are not charged.
-    static final int FRAMES_AT_ONCE_MAX = 32;
+    static final int FRAMES_PER_TURN_MAX = 32;
 
     /// One turn of a connection could otherwise have over 100,000 frames, and delay the others for 20 ms.
-    static final int CLIENT_FRAMES_AT_ONCE_MAX = 1_024;
+    static final int CLIENT_FRAMES_PER_TURN_MAX = 1_024;
 
     /// The tasks of a peer's new calls keep these calls alive, also if the connection is closed to make room.
-    static final int CALLS_AT_ONCE_MAX = 4;
+    static final int CALLS_PER_TURN_MAX = 4;
 
     /// A connection that never yields can get replies to 80,000 frames in one turn.
     private static final int UNCHARGED_WRITES_MAX = 256;
 
     /// The interval of probes while reading is paused.
-    private static final long PROBE_MS = 1_000;
+    private static final long PROBE_INTERVAL_MS = 1_000;
 
     /// A type of frames that is not defined, so that the peer must ignore them (RFC 9113, section 5.5).
-    private static final int PROBE_TYPE = 0xbb;
+    private static final int PROBE_FRAME_TYPE = 0xbb;
 
     private final PeerMemory.Usage usage;
     private final boolean isPeerServer;
-    private final int framesAtOnceMax;
+    private final int framesPerTurnMax;
     private final InboundStreams streams;
 
     /// How many bytes the frames that gRPC holds lack to reach the average.
@@ -83,44 +83,44 @@ final class InboundFrames extends ChannelDuplexHandler {
     private final AtomicInteger copyableFrames = new AtomicInteger();
 
     /// The charge of the large frame that gRPC gets just now.
-    private @Nullable FrameCharge passing;
+    private @Nullable FrameCharge currentLargeFrameCharge;
 
     private final AtomicBoolean isPaused = new AtomicBoolean();
-    private ByteBuf unread = Unpooled.EMPTY_BUFFER;
+    private ByteBuf unreadBuffer = Unpooled.EMPTY_BUFFER;
     private @Nullable Future<?> nextProbe;
     private boolean hasPreface;
-    private boolean chargesUnsent;
+    private boolean hasUnsentFramesHandler;
     private int framesSinceYield;
     private int callsSinceYield;
     private boolean isEncrypted;
-    private int encryptedWrites;
+    private int pendingTlsWrites;
     private int unflushedWrites;
 
     /// The peak since the last charge.
-    private int encryptedWritesMax;
+    private int pendingTlsWritesPeak;
 
-    private final ChannelFutureListener onWritten = _ -> encryptedWrites--;
+    private final ChannelFutureListener onWritten = _ -> pendingTlsWrites--;
     private long queuedHeapBytes;
     private long queuedNativeBytes;
 
     InboundFrames(PeerMemory.Usage usage) {
-        this(usage, false, CLIENT_FRAMES_AT_ONCE_MAX);
+        this(usage, false, CLIENT_FRAMES_PER_TURN_MAX);
     }
 
-    private InboundFrames(PeerMemory.Usage usage, boolean isPeerServer, int framesAtOnceMax) {
+    private InboundFrames(PeerMemory.Usage usage, boolean isPeerServer, int framesPerTurnMax) {
         this.usage = usage;
         this.isPeerServer = isPeerServer;
-        this.framesAtOnceMax = framesAtOnceMax;
+        this.framesPerTurnMax = framesPerTurnMax;
         this.streams = new InboundStreams(usage, isPeerServer);
         this.hasPreface = isPeerServer;
     }
 
     /// For an outgoing connection: a server sends only frames.
     ///
-    /// @param yieldsToTasks whether the loop's tasks run after each [#FRAMES_AT_ONCE_MAX] frames. Frames that
+    /// @param yieldsToTasks whether the loop's tasks run after each [#FRAMES_PER_TURN_MAX] frames. Frames that
     ///     wait for them are lost if the connection ends
-    static InboundFrames fromServer(PeerMemory.Usage usage, boolean yieldsToTasks) {
-        return new InboundFrames(usage, true, yieldsToTasks ? FRAMES_AT_ONCE_MAX : Integer.MAX_VALUE);
+    static InboundFrames forOutgoingConnection(PeerMemory.Usage usage, boolean yieldsToTasks) {
+        return new InboundFrames(usage, true, yieldsToTasks ? FRAMES_PER_TURN_MAX : Integer.MAX_VALUE);
     }
 
     @Override
@@ -133,32 +133,34 @@ final class InboundFrames extends ChannelDuplexHandler {
         var received = (ByteBuf) message;
         MemoryCeiling.measureIfDue();
         if (!usage.isClosed()) {
-            if (!unread.isReadable()) {
-                unread = context.alloc().directBuffer(received.readableBytes());
+            if (!unreadBuffer.isReadable()) {
+                unreadBuffer = context.alloc().directBuffer(received.readableBytes());
             }
-            unread.discardSomeReadBytes().writeBytes(received);
+            unreadBuffer.discardSomeReadBytes().writeBytes(received);
         }
         received.release();
         passFrames(context);
-        var grpc = chargesUnsent ? null : context.pipeline().context(Http2ConnectionHandler.class);
+        var grpc = hasUnsentFramesHandler ? null : context.pipeline().context(Http2ConnectionHandler.class);
         if (grpc != null) {
-            chargesUnsent = true;
+            hasUnsentFramesHandler = true;
             context.pipeline().addLast(new UnsentFrames(usage, grpc));
         }
     }
 
     private void passFrames(ChannelHandlerContext context) {
-        while (unread.readableBytes() >= HEADER_BYTES && !usage.isClosed() && !isYielding() && !shouldPause()) {
-            int length = hasPreface ? HEADER_BYTES + unread.getUnsignedMedium(unread.readerIndex()) : PREFACE_BYTES;
+        while (unreadBuffer.readableBytes() >= HEADER_BYTES && !usage.isClosed() && !isYielding() && !shouldPause()) {
+            int length = hasPreface
+                    ? HEADER_BYTES + unreadBuffer.getUnsignedMedium(unreadBuffer.readerIndex())
+                    : PREFACE_BYTES;
             if (length > FRAME_BYTES_MAX) {
                 context.close();
                 break;
             }
-            if (length > unread.readableBytes()) {
+            if (length > unreadBuffer.readableBytes()) {
                 break;
             }
-            int lastId = streams.lastId();
-            if (hasPreface && !streams.tryNote(unread)) {
+            int lastId = streams.newestStreamId();
+            if (hasPreface && !streams.tryAcceptFrame(unreadBuffer)) {
                 context.close();
                 break;
             }
@@ -168,13 +170,13 @@ final class InboundFrames extends ChannelDuplexHandler {
                 chargeQueues(context);
             }
             framesSinceYield++;
-            callsSinceYield += streams.lastId() == lastId ? 0 : 1;
+            callsSinceYield += streams.newestStreamId() == lastId ? 0 : 1;
             if (isYielding()) {
                 // With execute(), Netty would run these tasks for up to a second before any timer or socket.
-                var _ = context.executor().schedule(() -> resume(context), 0, TimeUnit.NANOSECONDS);
+                var _ = context.executor().schedule(() -> resumeReading(context), 0, TimeUnit.NANOSECONDS);
             }
         }
-        if (!unread.isReadable()) {
+        if (!unreadBuffer.isReadable()) {
             releaseUnread();
         }
         context.channel().config().setAutoRead(!isPaused.get() && !isYielding());
@@ -184,18 +186,18 @@ final class InboundFrames extends ChannelDuplexHandler {
     /// A server gets no probes, because a replica must read the last writes of a master that has crashed.
     private void scheduleProbeIfPaused(ChannelHandlerContext context) {
         if (isPaused.get() && !isPeerServer && nextProbe == null && !context.isRemoved()) {
-            nextProbe = context.executor().schedule(() -> probe(context), PROBE_MS, TimeUnit.MILLISECONDS);
+            nextProbe = context.executor().schedule(() -> sendProbe(context), PROBE_INTERVAL_MS, TimeUnit.MILLISECONDS);
         }
     }
 
     /// A socket that is not read reports neither its end nor an error. Writing to it does, and closes the channel.
-    private void probe(ChannelHandlerContext context) {
+    private void sendProbe(ChannelHandlerContext context) {
         if (!isPaused.get()) {
             nextProbe = null;
             return;
         }
         var frame = context.alloc().buffer(HEADER_BYTES);
-        frame.writeMedium(0).writeByte(PROBE_TYPE).writeByte(0).writeInt(0);
+        frame.writeMedium(0).writeByte(PROBE_FRAME_TYPE).writeByte(0).writeInt(0);
         context.writeAndFlush(frame).addListener(written -> {
             nextProbe = null;
             if (written.isSuccess()) {
@@ -208,21 +210,22 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     private void passFrame(ChannelHandlerContext context, int length) {
         var charge = new FrameCharge(context, length);
-        var frame = allocate(context, charge).writeBytes(unread, length).retain(); // its charge may still grow
-        passing = length >= LARGE_FRAME_BYTES_MIN ? charge : null;
+        var frame =
+                allocateFrame(context, charge).writeBytes(unreadBuffer, length).retain(); // its charge may still grow
+        currentLargeFrameCharge = length >= LARGE_FRAME_BYTES_MIN ? charge : null;
         try {
-            ScopedValue.where(CallCharges.READING, streams).run(() -> context.fireChannelRead(frame));
+            ScopedValue.where(CallCharges.CURRENT_STREAMS, streams).run(() -> context.fireChannelRead(frame));
         } finally {
-            passing = null;
+            currentLargeFrameCharge = null;
             frame.release();
         }
         if (charge.copiedBytes > 0) {
-            usage.noteCopy(charge.copiedBytes);
+            usage.recordFrameCopy(charge.copiedBytes);
         }
     }
 
     private boolean isYielding() {
-        return framesSinceYield == framesAtOnceMax || callsSinceYield == CALLS_AT_ONCE_MAX;
+        return framesSinceYield == framesPerTurnMax || callsSinceYield == CALLS_PER_TURN_MAX;
     }
 
     private void beginTurn() {
@@ -230,7 +233,7 @@ final class InboundFrames extends ChannelDuplexHandler {
         callsSinceYield = 0;
     }
 
-    private void resume(ChannelHandlerContext context) {
+    private void resumeReading(ChannelHandlerContext context) {
         beginTurn();
         passFrames(context);
         channelReadComplete(context);
@@ -238,19 +241,19 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     /// Sets the flag before the check, so that a thread that releases a frame at the same time cannot miss it.
     private boolean shouldPause() {
-        if (holdsTooMany()) {
+        if (grpcHoldsTooManyFrames()) {
             isPaused.set(true);
-            return holdsTooMany() || !isPaused.compareAndSet(true, false);
+            return grpcHoldsTooManyFrames() || !isPaused.compareAndSet(true, false);
         }
         return false;
     }
 
-    private boolean holdsTooMany() {
-        return shortfallBytes.get() > SMALL_FRAMES_MAX * AVERAGE_BYTES_MIN
+    private boolean grpcHoldsTooManyFrames() {
+        return shortfallBytes.get() > SMALL_FRAMES_MAX * AVERAGE_FRAME_BYTES_MIN
                 || copyableFrames.get() >= COPYABLE_FRAMES_MAX;
     }
 
-    private static ByteBuf allocate(ChannelHandlerContext context, FrameCharge charge) {
+    private static ByteBuf allocateFrame(ChannelHandlerContext context, FrameCharge charge) {
         int length = charge.length;
         if (length <= HEAP_FRAME_BYTES_MAX) {
             return new UnpooledHeapByteBuf(context.alloc(), length, length) {
@@ -281,7 +284,7 @@ final class InboundFrames extends ChannelDuplexHandler {
         FrameCharge(ChannelHandlerContext context, int length) {
             this.context = context;
             this.length = length;
-            ownShortfallBytes = AVERAGE_BYTES_MIN - length;
+            ownShortfallBytes = AVERAGE_FRAME_BYTES_MIN - length;
             shortfallBytes.addAndGet(ownShortfallBytes);
             if (isCopyable()) {
                 copyableFrames.incrementAndGet();
@@ -298,7 +301,7 @@ final class InboundFrames extends ChannelDuplexHandler {
             if (isCopyable()) {
                 copyableFrames.decrementAndGet();
             }
-            var large = isCopyable() && context.executor().inEventLoop() ? passing : null;
+            var large = isCopyable() && context.executor().inEventLoop() ? currentLargeFrameCharge : null;
             if (large != null) {
                 large.heapBytes += heapBytes + length - BUFFER_OVERHEAD_BYTES;
                 large.ownShortfallBytes += ownShortfallBytes;
@@ -308,8 +311,8 @@ final class InboundFrames extends ChannelDuplexHandler {
                 shortfallBytes.addAndGet(-ownShortfallBytes);
                 usage.charge(-heapBytes, -length);
             }
-            if (!usage.isClosed() && !holdsTooMany() && isPaused.compareAndSet(true, false)) {
-                context.executor().execute(() -> resume(context));
+            if (!usage.isClosed() && !grpcHoldsTooManyFrames() && isPaused.compareAndSet(true, false)) {
+                context.executor().execute(() -> resumeReading(context));
             }
         }
     }
@@ -328,9 +331,9 @@ final class InboundFrames extends ChannelDuplexHandler {
         var unsent = context.channel().unsafe().outboundBuffer();
         if (unsent != null) { // null if the channel is closed
             long heapBytes =
-                    (long) Math.max(unsent.size() + unflushedWrites, encryptedWritesMax) * BUFFER_OVERHEAD_BYTES;
-            encryptedWritesMax = encryptedWrites;
-            long nativeBytes = unsent.totalPendingWriteBytes() + unread.capacity();
+                    (long) Math.max(unsent.size() + unflushedWrites, pendingTlsWritesPeak) * BUFFER_OVERHEAD_BYTES;
+            pendingTlsWritesPeak = pendingTlsWrites;
+            long nativeBytes = unsent.totalPendingWriteBytes() + unreadBuffer.capacity();
             usage.charge(heapBytes - queuedHeapBytes, nativeBytes - queuedNativeBytes);
             queuedHeapBytes = heapBytes;
             queuedNativeBytes = nativeBytes;
@@ -342,7 +345,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
         unflushedWrites++;
         if (isEncrypted && !promise.isVoid()) {
-            encryptedWritesMax = Math.max(encryptedWritesMax, ++encryptedWrites);
+            pendingTlsWritesPeak = Math.max(pendingTlsWritesPeak, ++pendingTlsWrites);
             promise.addListener(onWritten);
         }
         context.write(message, promise);
@@ -371,7 +374,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     }
 
     private void releaseUnread() {
-        unread.release();
-        unread = Unpooled.EMPTY_BUFFER;
+        unreadBuffer.release();
+        unreadBuffer = Unpooled.EMPTY_BUFFER;
     }
 }

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Runs on the connection's event loop.
 final class InboundStreams {
     // RFC 9113, sections 4.1 and 6.
-    private static final int TYPE_AT = 3;
-    private static final int STREAM_AT = 5;
+    private static final int TYPE_OFFSET = 3;
+    private static final int STREAM_ID_OFFSET = 5;
     private static final int HEADERS = 1;
     private static final int SETTINGS = 4;
     private static final int PUSH_PROMISE = 5;
@@ -25,9 +25,9 @@ final class InboundStreams {
     private final PeerMemory.Usage usage;
     private final boolean isPeerServer;
 
-    private int settingsFrames;
-    private int lastId;
-    private Runnable endLast = () -> {};
+    private int settingsFrameCount;
+    private int newestStreamId;
+    private Runnable newestStreamEndTask = () -> {};
 
     InboundStreams(PeerMemory.Usage usage, boolean isPeerServer) {
         this.usage = usage;
@@ -39,33 +39,33 @@ final class InboundStreams {
     }
 
     /// The ID of the newest stream that the peer has opened; 0 for none.
-    int lastId() {
-        return lastId;
+    int newestStreamId() {
+        return newestStreamId;
     }
 
     /// The task to run once when gRPC has ended the newest stream, and once when Netty has. Runs on any thread.
-    Runnable endOfNewest() {
-        return endLast;
+    Runnable newestStreamEndTask() {
+        return newestStreamEndTask;
     }
 
     /// Notes the frame whose header is at the reader index, without consuming it.
     ///
     /// @return false if gRPC never sends it: its servers open no streams, and its clients send no trailers
-    boolean tryNote(ByteBuf frame) {
+    boolean tryAcceptFrame(ByteBuf frame) {
         int at = frame.readerIndex();
-        int type = frame.getByte(at + TYPE_AT);
-        int id = frame.getInt(at + STREAM_AT) & Integer.MAX_VALUE;
+        int type = frame.getByte(at + TYPE_OFFSET);
+        int id = frame.getInt(at + STREAM_ID_OFFSET) & Integer.MAX_VALUE;
         if (type == GOAWAY && frame.getUnsignedMedium(at) > GOAWAY_BYTES_MAX) {
             return false;
         }
         if (type == SETTINGS) {
-            return ++settingsFrames <= SETTINGS_FRAMES_MAX;
+            return ++settingsFrameCount <= SETTINGS_FRAMES_MAX;
         }
         if (isPeerServer) {
             return type == HEADERS ? id % 2 == 1 : type != PUSH_PROMISE;
         }
         if (type == HEADERS) {
-            if (id <= lastId) {
+            if (id <= newestStreamId) {
                 return false;
             }
             begin(id);
@@ -75,8 +75,8 @@ final class InboundStreams {
 
     private void begin(int id) {
         var holders = new AtomicInteger(2);
-        lastId = id;
-        endLast = () -> usage.charge(holders.decrementAndGet() == 0 ? -PeerMemory.CALL_BYTES : 0, 0);
+        newestStreamId = id;
+        newestStreamEndTask = () -> usage.charge(holders.decrementAndGet() == 0 ? -PeerMemory.CALL_BYTES : 0, 0);
         usage.charge(PeerMemory.CALL_BYTES, 0);
     }
 }

@@ -34,7 +34,7 @@ final class MessageParser {
         var size = new ParsedSize(prototype.getDescriptorForType(), CodedInputStream.newInstance(bytes));
         // A field that points into the encoded message keeps all of it. An unknown field can be in any part that the
         // receiver keeps, such as a cluster map. So the fields of such a message are copies.
-        boolean isCopied = size.hasUnknownBytes();
+        boolean isCopied = size.hasUnknownBytesField();
         charges.charge(size.objectBytes() + (isCopied ? size.dataBytes() : 0));
         var in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
         in.enableAliasing(!isCopied);

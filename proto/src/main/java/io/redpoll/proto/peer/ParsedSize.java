@@ -17,11 +17,11 @@ public final class ParsedSize {
 
     private final long objectBytes;
     private long dataBytes;
-    private boolean hasUnknownBytes;
+    private boolean hasUnknownBytesField;
 
     /// Reads the whole message: see [#of(Descriptor, CodedInputStream)].
     ParsedSize(Descriptor type, CodedInputStream in) throws IOException {
-        objectBytes = estimate(type, in);
+        objectBytes = estimateObjectBytes(type, in);
     }
 
     /// The size of a message that is already parsed; [Integer#MAX_VALUE] if a peer would refuse it as malformed.
@@ -51,11 +51,11 @@ public final class ParsedSize {
     }
 
     /// Whether the message has an unknown field, at any depth, that protobuf keeps like a field of type `bytes`.
-    boolean hasUnknownBytes() {
-        return hasUnknownBytes;
+    boolean hasUnknownBytesField() {
+        return hasUnknownBytesField;
     }
 
-    private long estimate(Descriptor type, CodedInputStream in) throws IOException {
+    private long estimateObjectBytes(Descriptor type, CodedInputStream in) throws IOException {
         long bytes = OBJECT_BYTES + (long) Long.BYTES * type.toProto().getFieldCount();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             int wireType = WireFormat.getTagWireType(tag);
@@ -64,16 +64,16 @@ public final class ParsedSize {
             }
             var field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
             if (field == null || field.getLiteType().getWireType() != wireType) {
-                long length = skip(in, tag);
+                long length = skipField(in, tag);
                 boolean isPacked = field != null && field.isPackable();
                 bytes += UNKNOWN_FIELD_BYTES + (isPacked ? 2 * length * Long.BYTES : length);
-                hasUnknownBytes |= !isPacked && wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED;
+                hasUnknownBytesField |= !isPacked && wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED;
             } else if (field.getType() == FieldDescriptor.Type.MESSAGE) {
                 int outerLimit = in.pushLimit(in.readRawVarint32());
-                bytes += estimate(field.getMessageType(), in);
+                bytes += estimateObjectBytes(field.getMessageType(), in);
                 in.popLimit(outerLimit);
             } else {
-                long length = skip(in, tag);
+                long length = skipField(in, tag);
                 bytes += field.isRepeated() || wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED ? OBJECT_BYTES : 0;
                 bytes += field.getType() == FieldDescriptor.Type.STRING ? 2 * length : 0;
                 dataBytes += field.getType() == FieldDescriptor.Type.BYTES ? length : 0;
@@ -82,7 +82,7 @@ public final class ParsedSize {
         return bytes;
     }
 
-    private static int skip(CodedInputStream in, int tag) throws IOException {
+    private static int skipField(CodedInputStream in, int tag) throws IOException {
         int start = in.getTotalBytesRead();
         in.skipField(tag);
         return in.getTotalBytesRead() - start;

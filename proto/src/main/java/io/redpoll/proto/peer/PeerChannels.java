@@ -43,7 +43,7 @@ public final class PeerChannels {
     private static final PeerMemory MEMORY = new PeerMemory(HeapBudget.PEERS.bytesMax());
 
     /// gRPC keeps the requests of a call for a retry until the first reply, in objects that are far larger than they.
-    private static final int RETRY_BYTES_MAX = 4 << 10;
+    private static final int RETRY_BUFFER_BYTES_MAX = 4 << 10;
 
     /// Linux doubles this to its usual first size, and then keeps it. Otherwise each server could make it megabytes.
     private static final int RECEIVE_BUFFER_BYTES = 64 << 10;
@@ -52,7 +52,7 @@ public final class PeerChannels {
     private final Supplier<PeerLogin> login;
     private final Supplier<@Nullable SslContext> tls;
     private final Function<String, HostLookups> lookups;
-    private final Consumer<ChannelPipeline> beforeTls;
+    private final Consumer<ChannelPipeline> handlersBeforeTls;
 
     /// Both suppliers are called for each new connection.
     ///
@@ -65,13 +65,13 @@ public final class PeerChannels {
             Supplier<PeerLogin> login,
             Supplier<@Nullable SslContext> tls,
             Function<String, HostLookups> lookups,
-            Consumer<ChannelPipeline> beforeTls,
+            Consumer<ChannelPipeline> handlersBeforeTls,
             boolean isBounded) {
         this.isBounded = isBounded;
         this.login = login;
         this.tls = tls;
         this.lookups = lookups;
-        this.beforeTls = beforeTls;
+        this.handlersBeforeTls = handlersBeforeTls;
     }
 
     /// For connections without a login and without TLS.
@@ -80,23 +80,23 @@ public final class PeerChannels {
     }
 
     /// Channels with the same TLS settings and another login.
-    public PeerChannels as(PeerLogin other) {
-        return new PeerChannels(() -> other, tls, lookups, beforeTls, isBounded);
+    public PeerChannels withLogin(PeerLogin other) {
+        return new PeerChannels(() -> other, tls, lookups, handlersBeforeTls, isBounded);
     }
 
     /// Channels that choose the lookups for their host each time that they resolve it. The default is for members.
-    public PeerChannels resolvingWith(Function<String, HostLookups> chosen) {
-        return new PeerChannels(login, tls, chosen, beforeTls, isBounded);
+    public PeerChannels withHostLookups(Function<String, HostLookups> lookupsByHost) {
+        return new PeerChannels(login, tls, lookupsByHost, handlersBeforeTls, isBounded);
     }
 
     /// Channels whose encrypted connections get a new handler before those for TLS.
-    public PeerChannels beforeTls(Supplier<ChannelHandler> handlers) {
+    public PeerChannels withHandlerBeforeTls(Supplier<ChannelHandler> handlers) {
         return new PeerChannels(login, tls, lookups, pipeline -> pipeline.addLast(handlers.get()), isBounded);
     }
 
     /// Channels without memory limits, for a tool that receives the data of many nodes at once.
-    public PeerChannels unbounded() {
-        return new PeerChannels(login, tls, lookups, beforeTls, false);
+    public PeerChannels withoutMemoryLimits() {
+        return new PeerChannels(login, tls, lookups, handlersBeforeTls, false);
     }
 
     /// The login of new connections.
@@ -110,21 +110,22 @@ public final class PeerChannels {
     }
 
     /// A builder for a channel to a node.
-    public NettyChannelBuilder to(NodeEntry node) {
-        return to(node.getHost(), node.getPeerPort());
+    public NettyChannelBuilder builderFor(NodeEntry node) {
+        return builderFor(node.getHost(), node.getPeerPort());
     }
 
     /// A builder for a channel to a port for clients. The caller must not change its channel type.
-    public NettyChannelBuilder to(String host, int port) {
-        var builder = forData(host, port);
+    public NettyChannelBuilder builderFor(String host, int port) {
+        var builder = builderForData(host, port);
         return isBounded && MemoryCeiling.COUNTS_SOCKETS
                 ? builder.withOption(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
                 : builder;
     }
 
-    /// Like [#to(String, int)], for a channel that receives a master's data. The kernel may enlarge its buffer.
-    public NettyChannelBuilder forData(String host, int port) {
-        return builder(host, port, PeerServer.UPGRADE_REQUEST);
+    /// Like [#builderFor(String, int)], for a channel that receives a master's data. The kernel may enlarge its
+    /// buffer.
+    public NettyChannelBuilder builderForData(String host, int port) {
+        return newBuilder(host, port, PeerServer.UPGRADE_REQUEST);
     }
 
     /// One of the event loops, for a channel whose owner must know it. Its tasks must not block.
@@ -132,28 +133,28 @@ public final class PeerChannels {
         return PeerLoops.SHARED.next();
     }
 
-    /// Like [#forData], for a channel that carries only the replication stream.
-    public NettyChannelBuilder forReplication(String host, int port) {
-        return builder(host, port, PeerServer.REPLICATION_REQUEST);
+    /// Like [#builderForData], for a channel that carries only the replication stream.
+    public NettyChannelBuilder builderForReplication(String host, int port) {
+        return newBuilder(host, port, PeerServer.REPLICATION_REQUEST);
     }
 
-    private NettyChannelBuilder builder(String host, int port, String request) {
-        var builder = HostResolver.channelTo(host, port, lookups); // TLS begins before gRPC does
+    private NettyChannelBuilder newBuilder(String host, int port, String upgradeRequest) {
+        var builder = HostResolver.newChannelBuilder(host, port, lookups); // TLS begins before gRPC does
         if (isBounded) {
             builder.intercept(new BoundedReplies(), new BoundedRequests())
-                    .perRpcBufferLimit(RETRY_BYTES_MAX)
+                    .perRpcBufferLimit(RETRY_BUFFER_BYTES_MAX)
                     .decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false));
         }
         return builder.eventLoopGroup(PeerLoops.SHARED)
-                .channelFactory(() -> socket(host, request))
+                .channelFactory(() -> newSocket(host, upgradeRequest))
                 .intercept(new LoginAdvice());
     }
 
-    private Channel socket(String host, String request) {
+    private Channel newSocket(String host, String upgradeRequest) {
         var socket = FileDescriptors.newSocket();
         var encryption = tls.get();
         if (encryption != null) {
-            beforeTls.accept(socket.pipeline());
+            handlersBeforeTls.accept(socket.pipeline());
             socket.pipeline()
                     .addLast(
                             new KeyUpdateLimit(),
@@ -161,9 +162,9 @@ public final class PeerChannels {
                             new JdkSslHandler(
                                     encryption.newEngine(socket.alloc(), host, JdkSslHandler.NO_RESUMPTION_PORT)));
         }
-        socket.pipeline().addLast(new UpgradeHandshake(login, request, encryption != null));
+        socket.pipeline().addLast(new UpgradeHandshake(login, upgradeRequest, encryption != null));
         if (isBounded) {
-            socket.pipeline().addLast(new FramesAfterUpgrade(request.equals(PeerServer.REPLICATION_REQUEST)));
+            socket.pipeline().addLast(new FramesAfterUpgrade(upgradeRequest.equals(PeerServer.REPLICATION_REQUEST)));
         }
         socket.pipeline().addLast(new ResponsesAfterUpgrade());
         return socket;
@@ -189,9 +190,10 @@ public final class PeerChannels {
 
         @Override
         public void channelActive(ChannelHandlerContext context) {
-            var usage = MEMORY.open(true, context::close);
+            var usage = MEMORY.openUsage(true, context::close);
             context.channel().closeFuture().addListener(closed -> usage.close());
-            context.pipeline().addAfter(context.name(), null, InboundFrames.fromServer(usage, !isReplication));
+            context.pipeline()
+                    .addAfter(context.name(), null, InboundFrames.forOutgoingConnection(usage, !isReplication));
             context.fireChannelActive();
             var grpc = context.pipeline().get(Http2ConnectionHandler.class);
             if (grpc != null) { // otherwise the connection is closed
@@ -208,12 +210,12 @@ public final class PeerChannels {
             return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
                 @Override
                 public void start(Listener<R> listener, Metadata headers) {
-                    super.start(advising(listener), headers);
+                    super.start(withLoginAdvice(listener), headers);
                 }
             };
         }
 
-        private <R> ClientCall.Listener<R> advising(ClientCall.Listener<R> listener) {
+        private <R> ClientCall.Listener<R> withLoginAdvice(ClientCall.Listener<R> listener) {
             return new SimpleForwardingClientCallListener<>(listener) {
                 @Override
                 public void onClose(Status status, Metadata trailers) {
@@ -222,7 +224,7 @@ public final class PeerChannels {
                             isDenied
                                     ? status.withDescription(
                                             Objects.requireNonNullElse(status.getDescription(), "denied") + ". "
-                                                    + login().advice())
+                                                    + login().adviceOnRefusal())
                                     : status,
                             trailers);
                 }

@@ -34,24 +34,24 @@ public final class PeerConnection {
     private final String host;
     private final PeerUser user;
     private final boolean isTrusted;
-    private final RefusalLog refusals;
+    private final RefusalLog refusalLog;
     private final PeerMemory.Usage usage;
 
     /// The number of calls in progress, for each method that has any.
-    private final Map<MethodDescriptor<?, ?>, Integer> calls = new ConcurrentHashMap<>();
+    private final Map<MethodDescriptor<?, ?>, Integer> callCountsByMethod = new ConcurrentHashMap<>();
 
     /// Called on the channel's event loop.
     ///
     /// @param isTrusted whether the user may replicate, fail over or control
-    PeerConnection(Channel channel, PeerUser user, boolean isTrusted, PeerMemory memory, RefusalLog refusals) {
+    PeerConnection(Channel channel, PeerUser user, boolean isTrusted, PeerMemory memory, RefusalLog refusalLog) {
         this.isTrusted = isTrusted;
         this.channel = channel;
         this.host = ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress();
         this.user = user;
-        this.refusals = refusals;
+        this.refusalLog = refusalLog;
         SocketEviction.markPeer(channel, isTrusted);
         channel.pipeline().addLast(new BeforeGrpc());
-        usage = memory.open(isTrusted, () -> refuse("the memory for peers is used up"));
+        usage = memory.openUsage(isTrusted, () -> refuse("the memory for peers is used up"));
         channel.pipeline().addLast(new InboundFrames(usage));
         channel.closeFuture().addListener(closed -> usage.close());
     }
@@ -86,26 +86,26 @@ public final class PeerConnection {
 
     /// Closes the connection, and logs why.
     void refuse(String reason) {
-        refusals.recordRefusal(host, reason);
+        refusalLog.recordRefusal(host, reason);
         close();
     }
 
     int callCount() {
-        return calls.values().stream().mapToInt(Integer::intValue).sum();
+        return callCountsByMethod.values().stream().mapToInt(Integer::intValue).sum();
     }
 
-    void began(MethodDescriptor<?, ?> method) {
-        calls.merge(method, 1, Integer::sum);
+    void onCallStarted(MethodDescriptor<?, ?> method) {
+        callCountsByMethod.merge(method, 1, Integer::sum);
     }
 
-    void ended(MethodDescriptor<?, ?> method) {
-        calls.computeIfPresent(method, (_, count) -> count == 1 ? null : count - 1);
+    void onCallEnded(MethodDescriptor<?, ?> method) {
+        callCountsByMethod.computeIfPresent(method, (_, count) -> count == 1 ? null : count - 1);
     }
 
     /// Closes the connection if it has a call in progress of such a method. A single call cannot be closed instead,
     /// because another thread may be sending on it.
     void closeIfCalling(Predicate<MethodDescriptor<?, ?>> mustEnd) {
-        if (calls.keySet().stream().anyMatch(mustEnd)) {
+        if (callCountsByMethod.keySet().stream().anyMatch(mustEnd)) {
             close();
         }
     }
@@ -149,22 +149,22 @@ public final class PeerConnection {
 
     /// The first handler after that of TLS.
     private final class BeforeGrpc extends ChannelDuplexHandler {
-        private boolean hasReplied;
+        private boolean hasRepliedToUpgrade;
         private long receivedBytes;
-        private boolean isEnding;
+        private boolean hasSentGoAway;
 
         /// Replies to UPGRADE only when gRPC sends its first bytes, because it is not ready to read before that.
         @Override
         public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-            if (!hasReplied) {
+            if (!hasRepliedToUpgrade) {
                 var grpc = context.pipeline().get(Http2ConnectionHandler.class);
                 RequestCheck.install(PeerConnection.this, grpc);
-                CallCharges.followStreams(grpc.connection());
+                CallCharges.trackStreamClosing(grpc.connection());
                 ClosedStreams.install(grpc.connection(), usage);
                 // Netty would wait until the peer has acknowledged this limit.
                 grpc.connection().remote().maxActiveStreams(PeerServer.CALLS_PER_CONNECTION_MAX);
                 context.pipeline().addLast(new BehindGrpc(context));
-                hasReplied = true;
+                hasRepliedToUpgrade = true;
                 context.writeAndFlush(Unpooled.copiedBuffer("+OK\r\n", StandardCharsets.US_ASCII));
             }
             context.write(message, promise);
@@ -173,7 +173,7 @@ public final class PeerConnection {
         /// Until gRPC has its handlers, Netty would log the error of a client that disconnects.
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            if (hasReplied) {
+            if (hasRepliedToUpgrade) {
                 context.fireExceptionCaught(cause);
             } else {
                 context.close();
@@ -185,14 +185,14 @@ public final class PeerConnection {
         public void channelRead(ChannelHandlerContext context, Object message) {
             var received = (ByteBuf) message;
             receivedBytes += received.readableBytes();
-            if (!hasReplied || (!isTrusted && receivedBytes > UNTRUSTED_BYTES_MAX)) {
+            if (!hasRepliedToUpgrade || (!isTrusted && receivedBytes > UNTRUSTED_BYTES_MAX)) {
                 received.release();
                 context.close();
                 return;
             }
             context.fireChannelRead(received);
-            if (!isTrusted && receivedBytes > UNTRUSTED_BYTES_MAX / 2 && !isEnding) {
-                isEnding = true;
+            if (!isTrusted && receivedBytes > UNTRUSTED_BYTES_MAX / 2 && !hasSentGoAway) {
+                hasSentGoAway = true;
                 sendGoAway();
             }
         }

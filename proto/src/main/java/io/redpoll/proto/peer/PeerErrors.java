@@ -44,13 +44,15 @@ public final class PeerErrors {
     }
 
     /// The reason for a log line or an error reply. If the login was refused, it names the directive to change.
-    public static String reason(Throwable failure) {
+    public static String describe(Throwable failure) {
         var root = causes(failure).toList().getLast();
         var message = ErrorText.of(root);
         if (root instanceof NotSslRecordException) {
             return "the port does not use TLS. Check the port, tls-replication and tls-cluster";
         }
-        return isTls(failure) ? "TLS failed: " + message + ". Check the certificates and tls-ca-cert-file" : message;
+        return isTlsFailure(failure)
+                ? "TLS failed: " + message + ". Check the certificates and tls-ca-cert-file"
+                : message;
     }
 
     /// Whether the peer has refused the login, or the call for this user. A retry helps only after an operator has
@@ -73,19 +75,19 @@ public final class PeerErrors {
     }
 
     /// Whether the peer speaks Redis's protocol, but is not Redpoll.
-    public static boolean isOtherServer(Throwable failure) {
+    public static boolean isNotRedpoll(Throwable failure) {
         return causes(failure).anyMatch(OtherServerException.class::isInstance);
     }
 
     /// Whether the peer is running, but the two processes are not configured for each other.
     public static boolean isMisconfigured(Throwable failure) {
         return isDenied(failure)
-                || isOtherServer(failure)
-                || isTls(failure)
+                || isNotRedpoll(failure)
+                || isTlsFailure(failure)
                 || causes(failure).anyMatch(TlsRequiredException.class::isInstance);
     }
 
-    private static boolean isTls(Throwable failure) {
+    private static boolean isTlsFailure(Throwable failure) {
         return causes(failure).anyMatch(SSLException.class::isInstance);
     }
 

@@ -10,17 +10,17 @@ public record PeerLogin(String user, String password, String source) {
     public static final String CLUSTER_USER = "cluster member";
 
     /// The login of the built-in user.
-    public static PeerLogin ofSecret(String secret) {
+    public static PeerLogin ofClusterSecret(String secret) {
         return new PeerLogin(CLUSTER_USER, secret, "cluster-secret");
     }
 
     /// This login if it has a password; otherwise the other one, if that has a password.
-    public PeerLogin or(PeerLogin other) {
+    public PeerLogin withFallback(PeerLogin other) {
         return password.isEmpty() && !other.password.isEmpty() ? other : this;
     }
 
     /// What an operator has to do if a peer refuses this login.
-    String advice() {
+    String adviceOnRefusal() {
         return (password.isEmpty() ? "Set " : "Check ") + source;
     }
 

@@ -27,24 +27,24 @@ final class PeerMemory {
     /// The heap of the peer's table for header compression, if it is full.
     static final int HEADER_TABLE_BYTES = 14 << 10;
 
-    private static final int ORDINARY_BYTES_MAX = CONNECTION_BYTES + HEADER_TABLE_BYTES + 8 * CALL_BYTES;
+    private static final int USUAL_CONNECTION_BYTES_MAX = CONNECTION_BYTES + HEADER_TABLE_BYTES + 8 * CALL_BYTES;
 
     /// Netty's queues and tables never shrink. So one in this many bytes of a connection's peak stays charged.
     private static final int PEAK_DIVISOR = 16;
 
     /// The native memory that needs no room under the ceiling.
-    private static final int NATIVE_BYTES_MIN = 4 << 20;
+    private static final int UNCHECKED_NATIVE_BYTES_MAX = 4 << 20;
 
-    private final HeapAccount heap;
-    private final HeapAccount messages;
+    private final HeapAccount connectionsAccount;
+    private final HeapAccount messagesAccount;
 
     /// The closed connections that running calls keep in the heap.
-    private final HeapAccount closedConnections = HeapBudget.PEERS.openAccount();
+    private final HeapAccount closedConnectionsAccount = HeapBudget.PEERS.openAccount();
 
     private final AtomicLong nativeBytes = new AtomicLong();
 
     /// The native memory of evicted connections that their event loops have not closed yet.
-    private final AtomicLong closingBytes = new AtomicLong();
+    private final AtomicLong closingNativeBytes = new AtomicLong();
 
     /// Oldest first.
     @GuardedBy("this")
@@ -52,21 +52,21 @@ final class PeerMemory {
 
     /// @param bytesMax the limit for the heap; that for native memory is twice as high
     PeerMemory(long bytesMax) {
-        heap = HeapBudget.PEERS.openAccount(bytesMax / 5 * 4);
-        messages = HeapBudget.PEERS.openAccount(bytesMax);
+        connectionsAccount = HeapBudget.PEERS.openAccount(bytesMax / 5 * 4);
+        messagesAccount = HeapBudget.PEERS.openAccount(bytesMax);
     }
 
     long bytesMax() {
-        return messages.bytesMax();
+        return messagesAccount.bytesMax();
     }
 
     /// The heap of closed connections whose calls still run. Closing further connections does not free it.
-    long closedBytes() {
-        return closedConnections.usedBytes();
+    long closedConnectionBytes() {
+        return closedConnectionsAccount.usedBytes();
     }
 
     /// @param disconnect closes the connection to make room; called on any thread
-    synchronized Usage open(boolean isTrusted, Runnable disconnect) {
+    synchronized Usage openUsage(boolean isTrusted, Runnable disconnect) {
         var usage = new Usage(isTrusted, disconnect);
         usages.add(usage);
         return usage;
@@ -83,21 +83,21 @@ final class PeerMemory {
     }
 
     private boolean isHeapFull() {
-        return heap.usedBytes() > heap.bytesMax();
+        return connectionsAccount.usedBytes() > connectionsAccount.bytesMax();
     }
 
     private boolean isNativeFull() {
         long bytes = nativeBytes.get();
-        return bytes > NATIVE_BYTES_MIN && (bytes > 2 * bytesMax() || !MemoryCeiling.PROCESS.hasRoom(0));
+        return bytes > UNCHECKED_NATIVE_BYTES_MAX && (bytes > 2 * bytesMax() || !MemoryCeiling.PROCESS.hasRoom(0));
     }
 
     private synchronized @Nullable Usage takeVictim() {
         Usage victim = null;
         if (isNativeFull()) {
-            victim = largest(Usage::nativeBytes);
+            victim = findLargestUsage(Usage::nativeBytes);
         } else if (isHeapFull()) {
-            victim = largest(usage -> usage.isTrusted ? usage.heapBytes() : Long.MAX_VALUE);
-            if (victim != null && victim.isTrusted && victim.heapBytes() <= ORDINARY_BYTES_MAX) {
+            victim = findLargestUsage(usage -> usage.isTrusted ? usage.heapBytes() : Long.MAX_VALUE);
+            if (victim != null && victim.isTrusted && victim.heapBytes() <= USUAL_CONNECTION_BYTES_MAX) {
                 victim = usages.get(usages.size() / 2);
             }
         }
@@ -107,7 +107,7 @@ final class PeerMemory {
         return victim;
     }
 
-    private synchronized @Nullable Usage largest(ToLongFunction<Usage> bytes) {
+    private synchronized @Nullable Usage findLargestUsage(ToLongFunction<Usage> bytes) {
         return usages.stream().max(Comparator.comparingLong(bytes)).orElse(null);
     }
 
@@ -130,21 +130,21 @@ final class PeerMemory {
 
         /// The part of [#ownHeapBytes] that stays charged for the peak.
         @GuardedBy("this")
-        private long keptHeapBytes;
+        private long peakChargeBytes;
 
         @GuardedBy("this")
         private int runningCalls;
 
         @GuardedBy("this")
-        private long ownClosedBytes;
+        private long heapBytesAfterClose;
 
-        /// This connection's part of [#closingBytes].
+        /// This connection's part of [#closingNativeBytes].
         @GuardedBy("this")
-        private long ownClosingBytes;
+        private long ownClosingNativeBytes;
 
         /// The largest copy of frames that gRPC has made. Charged for each running call.
         @GuardedBy("this")
-        private long copyBytesMax;
+        private long largestCopyBytes;
 
         private Usage(boolean isTrusted, Runnable disconnect) {
             this.isTrusted = isTrusted;
@@ -153,26 +153,26 @@ final class PeerMemory {
 
         /// Charges memory that ends with the connection, or releases it if negative. May close any connection.
         void charge(long moreHeapBytes, long moreNativeBytes) {
-            add(moreHeapBytes, moreNativeBytes);
+            addCharges(moreHeapBytes, moreNativeBytes);
             if (moreHeapBytes > 0 || moreNativeBytes > 0) {
                 makeRoom();
             }
         }
 
-        private synchronized void add(long moreHeapBytes, long moreNativeBytes) {
+        private synchronized void addCharges(long moreHeapBytes, long moreNativeBytes) {
             if (!isClosed) {
-                long excessBytes = ownHeapBytes + moreHeapBytes - keptHeapBytes - ORDINARY_BYTES_MAX;
-                long moreKeptBytes = Math.max(0, excessBytes / PEAK_DIVISOR - keptHeapBytes);
-                keptHeapBytes += moreKeptBytes;
+                long excessBytes = ownHeapBytes + moreHeapBytes - peakChargeBytes - USUAL_CONNECTION_BYTES_MAX;
+                long moreKeptBytes = Math.max(0, excessBytes / PEAK_DIVISOR - peakChargeBytes);
+                peakChargeBytes += moreKeptBytes;
                 ownHeapBytes += moreHeapBytes + moreKeptBytes;
                 ownNativeBytes += moreNativeBytes;
-                heap.charge(moreHeapBytes + moreKeptBytes);
+                connectionsAccount.charge(moreHeapBytes + moreKeptBytes);
                 nativeBytes.addAndGet(moreNativeBytes);
             }
         }
 
         private synchronized long heapBytes() {
-            return ownHeapBytes + runningCalls * copyBytesMax;
+            return ownHeapBytes + runningCalls * largestCopyBytes;
         }
 
         private synchronized long nativeBytes() {
@@ -182,67 +182,67 @@ final class PeerMemory {
         /// Charges a parsed message. It stays charged until it is released, because a service may outlive the
         /// connection.
         boolean tryChargeMessage(long bytes) {
-            boolean fits = messages.tryCharge(bytes);
+            boolean fits = messagesAccount.tryCharge(bytes);
             messageBytes.addAndGet(fits ? bytes : 0);
             return fits;
         }
 
         void releaseMessage(long bytes) {
-            messages.release(bytes);
+            messagesAccount.release(bytes);
             messageBytes.addAndGet(-bytes);
         }
 
         /// If messages take much memory, closes the connection that holds most of it, so that a retry finds room.
         void makeRoomForMessages() {
-            var victim = largest(usage -> usage.messageBytes.get());
-            if (victim != null && victim.messageBytes.get() > 0 && messages.usedBytes() > bytesMax() / 8) {
+            var victim = findLargestUsage(usage -> usage.messageBytes.get());
+            if (victim != null && victim.messageBytes.get() > 0 && messagesAccount.usedBytes() > bytesMax() / 8) {
                 victim.evict();
             }
         }
 
         /// Notes that gRPC has merged frames into a copy. A request that ends inside such a copy keeps all of it, also
         /// after its call is cancelled and the frames are released. May close any connection.
-        void noteCopy(long bytes) {
+        void recordFrameCopy(long bytes) {
             synchronized (this) {
-                if (bytes <= copyBytesMax) {
+                if (bytes <= largestCopyBytes) {
                     return;
                 }
-                chargeCopies(runningCalls * (bytes - copyBytesMax));
-                copyBytesMax = bytes;
+                chargeCopies(runningCalls * (bytes - largestCopyBytes));
+                largestCopyBytes = bytes;
             }
             makeRoom();
         }
 
         private synchronized void chargeCopies(long bytes) {
-            (isClosed ? closedConnections : heap).charge(bytes);
+            (isClosed ? closedConnectionsAccount : connectionsAccount).charge(bytes);
         }
 
         /// Keeps the connection charged until [#endCall()], even if it is closed meanwhile. May close any connection.
         void beginCall() {
             synchronized (this) {
                 if (runningCalls++ == 0) {
-                    closedConnections.charge(ownClosedBytes);
+                    closedConnectionsAccount.charge(heapBytesAfterClose);
                 }
-                chargeCopies(copyBytesMax);
+                chargeCopies(largestCopyBytes);
             }
             makeRoom();
         }
 
         synchronized void endCall() {
-            chargeCopies(-copyBytesMax);
+            chargeCopies(-largestCopyBytes);
             if (--runningCalls == 0) {
-                closedConnections.release(ownClosedBytes);
+                closedConnectionsAccount.release(heapBytesAfterClose);
             }
         }
 
         /// Whether new replies must wait, because the room that was made for them is not free yet.
         boolean mustWaitForRoom() {
-            return !isClosed && closingBytes.get() > NATIVE_BYTES_MIN;
+            return !isClosed && closingNativeBytes.get() > UNCHECKED_NATIVE_BYTES_MAX;
         }
 
         /// Whether so much is not free yet that even a reply that is ready must be dropped.
-        boolean refusesReplies() {
-            return closingBytes.get() > NATIVE_BYTES_MIN + bytesMax();
+        boolean mustDropReplies() {
+            return closingNativeBytes.get() > UNCHECKED_NATIVE_BYTES_MAX + bytesMax();
         }
 
         void evict() {
@@ -258,22 +258,23 @@ final class PeerMemory {
         void close() {
             beginClosing();
             synchronized (this) {
-                closingBytes.addAndGet(-ownClosingBytes);
-                ownClosingBytes = 0;
+                closingNativeBytes.addAndGet(-ownClosingNativeBytes);
+                ownClosingNativeBytes = 0;
             }
         }
 
         private void beginClosing() {
             synchronized (this) {
                 if (!isClosed) {
-                    ownClosingBytes = ownNativeBytes;
-                    closingBytes.addAndGet(ownClosingBytes);
-                    ownClosedBytes = Math.min(ownHeapBytes, CONNECTION_BYTES + HEADER_TABLE_BYTES + keptHeapBytes);
-                    closedConnections.charge(runningCalls > 0 ? ownClosedBytes : 0);
-                    heap.release(runningCalls * copyBytesMax);
-                    closedConnections.charge(runningCalls * copyBytesMax);
+                    ownClosingNativeBytes = ownNativeBytes;
+                    closingNativeBytes.addAndGet(ownClosingNativeBytes);
+                    heapBytesAfterClose =
+                            Math.min(ownHeapBytes, CONNECTION_BYTES + HEADER_TABLE_BYTES + peakChargeBytes);
+                    closedConnectionsAccount.charge(runningCalls > 0 ? heapBytesAfterClose : 0);
+                    connectionsAccount.release(runningCalls * largestCopyBytes);
+                    closedConnectionsAccount.charge(runningCalls * largestCopyBytes);
                 }
-                add(-ownHeapBytes, -ownNativeBytes);
+                addCharges(-ownHeapBytes, -ownNativeBytes);
                 isClosed = true;
             }
             remove(this);

@@ -51,12 +51,12 @@ public final class PeerServer implements AutoCloseable {
     public static final String REPLICATION_REQUEST = "*2\r\n$7\r\nUPGRADE\r\n$11\r\nREPLICATION\r\n";
 
     /// The most connections of users that may not replicate, fail over or control. [PeerMemory] limits the others.
-    private static final int OTHER_CONNECTIONS_MAX = 64;
+    private static final int UNTRUSTED_CONNECTIONS_MAX = 64;
 
     static final int CALLS_PER_CONNECTION_MAX = 128;
 
     /// The limit for the other users. Each call can make the server hold a copy of the cluster map.
-    private static final int OTHER_CALLS_PER_CONNECTION_MAX = 8;
+    private static final int UNTRUSTED_CALLS_MAX = 8;
 
     private static final int HEADER_BYTES_MAX = 2 << 10;
 
@@ -65,7 +65,7 @@ public final class PeerServer implements AutoCloseable {
     private static final int UNSENT_BYTES_MAX = 2 << 10;
 
     /// These are the frequent calls, and they never block. So they run on the event loop that reads them.
-    private static final Set<String> NON_BLOCKING = Set.of(
+    private static final Set<String> NON_BLOCKING_METHODS = Set.of(
             "redpoll.shard.Replication/Stream",
             "redpoll.shard.Replication/Standby",
             "redpoll.shard.Shard/Watch",
@@ -87,11 +87,11 @@ public final class PeerServer implements AutoCloseable {
 
     private final int messageBytesMax;
     private final PeerMemory memory;
-    private final List<PeerServices> offered = new CopyOnWriteArrayList<>();
+    private final List<PeerServices> offeredServices = new CopyOnWriteArrayList<>();
     private final Map<Endpoints, PeerConnection> connections = new ConcurrentHashMap<>();
-    private final AtomicInteger trustedCount = new AtomicInteger();
-    private final AtomicInteger otherCount = new AtomicInteger();
-    private final RefusalLog refusals = new RefusalLog();
+    private final AtomicInteger trustedConnectionCount = new AtomicInteger();
+    private final AtomicInteger untrustedConnectionCount = new AtomicInteger();
+    private final RefusalLog refusalLog = new RefusalLog();
     private final SocketlessListener listener = new SocketlessListener();
 
     @GuardedBy("this")
@@ -113,17 +113,17 @@ public final class PeerServer implements AutoCloseable {
     }
 
     /// Begins to offer services. A call of a method that is not offered fails with `UNAVAILABLE`.
-    public PeerServices offer(BindableService... services) {
-        var added = new PeerServices(List.of(services), this::withdraw);
-        offered.addFirst(added);
+    public PeerServices offerServices(BindableService... services) {
+        var added = new PeerServices(List.of(services), this::withdrawServices);
+        offeredServices.addFirst(added);
         return added;
     }
 
-    private void withdraw(PeerServices services) {
-        if (offered.remove(services)) {
+    private void withdrawServices(PeerServices services) {
+        if (offeredServices.remove(services)) {
             for (var connection : connections.values()) {
                 connection.closeIfCalling(method -> {
-                    var declared = services.find(method.getFullMethodName());
+                    var declared = services.findMethod(method.getFullMethodName());
                     return declared != null
                             && declared.getMethodDescriptor().getType() != MethodDescriptor.MethodType.UNARY;
                 });
@@ -135,26 +135,26 @@ public final class PeerServer implements AutoCloseable {
     /// they connect faster than displaced connections are closed.
     public boolean hasRoomFor(PeerUser user) {
         return isTrusted(user)
-                ? trustedCount.get() < memory.bytesMax() / PeerMemory.CONNECTION_BYTES
-                : otherCount.get() < OTHER_CONNECTIONS_MAX;
+                ? trustedConnectionCount.get() < memory.bytesMax() / PeerMemory.CONNECTION_BYTES
+                : untrustedConnectionCount.get() < UNTRUSTED_CONNECTIONS_MAX;
     }
 
     private static boolean isTrusted(PeerUser user) {
-        return user.may(Right.REPLICATION) || user.may(Right.FAILOVER) || user.may(Right.CONTROL);
+        return user.hasRight(Right.REPLICATION) || user.hasRight(Right.FAILOVER) || user.hasRight(Right.CONTROL);
     }
 
     /// Takes over a TCP connection, and replies to its UPGRADE. Called on the channel's event loop; does not block.
     ///
     /// @param channel a channel without a handler for RESP, and with the handler for TLS if it is encrypted
-    /// @param keepsLoop whether it stays on its event loop, instead of moving to one that runs no commands
-    public void accept(Channel channel, PeerUser user, boolean keepsLoop) {
+    /// @param keepsEventLoop whether it stays on its event loop, instead of moving to one that runs no commands
+    public void accept(Channel channel, PeerUser user, boolean keepsEventLoop) {
         if (!hasRoomFor(user)) { // others were faster while this peer read its earlier replies
             channel.close();
             return;
         }
         var endpoints = new Endpoints(channel.remoteAddress(), channel.localAddress());
-        var connection = new PeerConnection(channel, user, isTrusted(user), memory, refusals);
-        var count = connection.isTrusted() ? trustedCount : otherCount;
+        var connection = new PeerConnection(channel, user, isTrusted(user), memory, refusalLog);
+        var count = connection.isTrusted() ? trustedConnectionCount : untrustedConnectionCount;
         count.incrementAndGet();
         connections.put(endpoints, connection);
         channel.closeFuture().addListener(closed -> {
@@ -165,36 +165,37 @@ public final class PeerServer implements AutoCloseable {
         if (!channel.isOpen()) {
             return;
         }
-        if (keepsLoop) {
-            serveSoon(channel);
+        if (keepsEventLoop) {
+            serveWithoutBlocking(channel);
             return;
         }
         EventLoop loop = loops.next();
-        channel.deregister().addListener(left -> loop.register(channel).addListener(moved -> serveSoon(channel)));
+        channel.deregister()
+                .addListener(left -> loop.register(channel).addListener(moved -> serveWithoutBlocking(channel)));
     }
 
     /// Only the start of the server needs a thread. One that waits for a carrier keeps even a closed connection.
-    private void serveSoon(Channel channel) {
+    private void serveWithoutBlocking(Channel channel) {
         if (isServing) {
             listener.accept(channel);
         } else {
-            Thread.startVirtualThread(() -> serve(channel));
+            Thread.startVirtualThread(() -> startIfNeededAndServe(channel));
         }
     }
 
-    private synchronized void serve(Channel channel) {
+    private synchronized void startIfNeededAndServe(Channel channel) {
         if (isClosed || !channel.isActive()) {
             channel.close();
             return;
         }
         if (server == null) {
-            server = start();
+            server = startGrpcServer();
             isServing = true;
         }
         listener.accept(channel);
     }
 
-    private Server start() {
+    private Server startGrpcServer() {
         var calls = new CallCharges(memory);
         try {
             return NettyServerBuilder.forAddress(SocketlessListener.ADDRESS, InsecureServerCredentials.create())
@@ -224,29 +225,29 @@ public final class PeerServer implements AutoCloseable {
     }
 
     private static <Q, R> @Nullable Executor executorOf(ServerCall<Q, R> call, Metadata headers) {
-        return NON_BLOCKING.contains(call.getMethodDescriptor().getFullMethodName()) ? Runnable::run : null;
+        return NON_BLOCKING_METHODS.contains(call.getMethodDescriptor().getFullMethodName()) ? Runnable::run : null;
     }
 
     /// Ends the calls whose users have lost the right to them. Must be called after each change of users.
     ///
     /// A connection is also closed if its user is gone or needs other limits now, so that the peer logs in again.
-    public void checkRights() {
+    public void enforceChangedRights() {
         for (var connection : connections.values()) {
             var user = connection.user();
             if (connection.isTrusted() != isTrusted(user)
-                    || Arrays.stream(Right.values()).noneMatch(user::may)) {
+                    || Arrays.stream(Right.values()).noneMatch(user::hasRight)) {
                 connection.close();
             } else {
-                connection.closeIfCalling(method -> refusal(connection, method) != null);
+                connection.closeIfCalling(method -> permissionError(connection, method) != null);
             }
         }
     }
 
-    private static @Nullable String refusal(PeerConnection connection, MethodDescriptor<?, ?> method) {
+    private static @Nullable String permissionError(PeerConnection connection, MethodDescriptor<?, ?> method) {
         var right = Right.of(method);
         return right == null
                 ? "NOPERM No user may call this method"
-                : connection.user().refusal(right);
+                : connection.user().permissionError(right);
     }
 
     /// Closes all connections, and waits up to 2 s for their calls to end.
@@ -272,28 +273,28 @@ public final class PeerServer implements AutoCloseable {
                     call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
                     call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR)));
             if (connection == null) {
-                return refuse(call, Status.UNAVAILABLE.withDescription("the connection is closed"));
+                return refuseCall(call, Status.UNAVAILABLE.withDescription("the connection is closed"));
             }
             // The call is counted before the check, so that a change of users at the same time cannot miss it.
             var method = call.getMethodDescriptor();
-            connection.began(method);
-            var refusal = refusal(connection, method);
+            connection.onCallStarted(method);
+            var refusal = permissionError(connection, method);
             if (refusal != null) {
-                connection.ended(method);
-                refusals.recordRefusal(connection.host(), refusal);
-                return refuse(call, Status.PERMISSION_DENIED.withDescription(refusal));
+                connection.onCallEnded(method);
+                refusalLog.recordRefusal(connection.host(), refusal);
+                return refuseCall(call, Status.PERMISSION_DENIED.withDescription(refusal));
             }
-            if (!connection.isTrusted() && connection.callCount() > OTHER_CALLS_PER_CONNECTION_MAX) {
-                connection.ended(method);
-                return refuse(call, Status.RESOURCE_EXHAUSTED.withDescription("too many calls at the same time"));
+            if (!connection.isTrusted() && connection.callCount() > UNTRUSTED_CALLS_MAX) {
+                connection.onCallEnded(method);
+                return refuseCall(call, Status.RESOURCE_EXHAUSTED.withDescription("too many calls at the same time"));
             }
-            Context.current().addListener(over -> connection.ended(method), Runnable::run);
+            Context.current().addListener(over -> connection.onCallEnded(method), Runnable::run);
             return Contexts.interceptCall(
                     Context.current().withValue(PeerConnection.CURRENT, connection), call, headers, next);
         }
     }
 
-    private static <Q, R> ServerCall.Listener<Q> refuse(ServerCall<Q, R> call, Status status) {
+    private static <Q, R> ServerCall.Listener<Q> refuseCall(ServerCall<Q, R> call, Status status) {
         call.close(status, new Metadata());
         return new ServerCall.Listener<>() {};
     }
@@ -303,10 +304,10 @@ public final class PeerServer implements AutoCloseable {
     private final class Methods extends HandlerRegistry implements MethodDescriptor.Marshaller<InputStream> {
         @Override
         public ServerMethodDefinition<?, ?> lookupMethod(String name, @Nullable String authority) {
-            for (var services : offered) {
-                var method = services.find(name);
+            for (var services : offeredServices) {
+                var method = services.findMethod(name);
                 if (method != null) {
-                    return bounded(method);
+                    return wrapInBoundedCall(method);
                 }
             }
             var missing = MethodDescriptor.newBuilder(this, this)
@@ -314,10 +315,11 @@ public final class PeerServer implements AutoCloseable {
                     .setFullMethodName(name)
                     .build();
 
-            return ServerMethodDefinition.create(missing, (call, headers) -> refuse(call, PeerErrors.NOT_OFFERED));
+            return ServerMethodDefinition.create(missing, (call, headers) -> refuseCall(call, PeerErrors.NOT_OFFERED));
         }
 
-        private <Q, R> ServerMethodDefinition<InputStream, R> bounded(ServerMethodDefinition<Q, R> definition) {
+        private <Q, R> ServerMethodDefinition<InputStream, R> wrapInBoundedCall(
+                ServerMethodDefinition<Q, R> definition) {
             var method = definition.getMethodDescriptor();
             // If gRPC expects a single request, it keeps that from our checks until the peer ends its side of the call.
             var type = method.getType().serverSendsOneMessage()
@@ -327,7 +329,7 @@ public final class PeerServer implements AutoCloseable {
                     .setType(type)
                     .build();
             return ServerMethodDefinition.create(unparsed, (call, headers) -> {
-                if (NON_BLOCKING.contains(method.getFullMethodName())) {
+                if (NON_BLOCKING_METHODS.contains(method.getFullMethodName())) {
                     call.setOnReadyThreshold(UNSENT_BYTES_MAX);
                 }
                 return new BoundedCall<>(definition, call, headers);

@@ -16,21 +16,21 @@ public final class PeerServices implements AutoCloseable {
 
     /// Made at the first call, because binding a service loads the classes of all its messages.
     @GuardedBy("this")
-    private @Nullable Map<String, ServerMethodDefinition<?, ?>> methods;
+    private @Nullable Map<String, ServerMethodDefinition<?, ?>> methodsByName;
 
     PeerServices(List<BindableService> services, Consumer<PeerServices> onClose) {
         this.services = services;
         this.onClose = onClose;
     }
 
-    synchronized @Nullable ServerMethodDefinition<?, ?> find(String fullMethodName) {
-        if (methods == null) {
-            methods = services.stream()
+    synchronized @Nullable ServerMethodDefinition<?, ?> findMethod(String fullMethodName) {
+        if (methodsByName == null) {
+            methodsByName = services.stream()
                     .flatMap(service -> service.bindService().getMethods().stream())
                     .collect(Collectors.toMap(
                             method -> method.getMethodDescriptor().getFullMethodName(), method -> method));
         }
-        return methods.get(fullMethodName);
+        return methodsByName.get(fullMethodName);
     }
 
     /// Refuses new calls, and closes the connections that have open streams. Other calls still get their replies.

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 public interface PeerUser {
     /// The error for a call that needs this right; null if the user has the right.
     @Nullable
-    String refusal(Right right);
+    String permissionError(Right right);
 
-    default boolean may(Right right) {
-        return refusal(right) == null;
+    default boolean hasRight(Right right) {
+        return permissionError(right) == null;
     }
 }

@@ -15,17 +15,17 @@ import java.util.regex.Pattern;
 /// gRPC would repeat the wrong header in its error, in up to nine times the size. With header compression, 15
 /// bytes of a request would cause a reply of 15 KB, before any right is checked.
 final class RequestCheck extends Http2FrameListenerDecorator {
-    private static final AsciiString ENCODING = AsciiString.of("grpc-encoding");
+    private static final AsciiString ENCODING_HEADER = AsciiString.of("grpc-encoding");
     private static final Pattern PATH = Pattern.compile("/[\\w./]{1,127}");
 
     /// gRPC's clients send nine, and its servers fewer.
     static final int HEADERS_MAX = 16;
 
     /// The heap of a header in the table for compression.
-    private static final int HEADER_BYTES = 128;
+    private static final int TABLE_BYTES_PER_HEADER = 128;
 
     private final PeerConnection connection;
-    private int tableBytes;
+    private int headerTableBytes;
 
     private RequestCheck(PeerConnection connection, Http2ConnectionHandler grpc) {
         super(grpc.decoder().frameListener());
@@ -49,23 +49,24 @@ final class RequestCheck extends Http2FrameListenerDecorator {
             int padding,
             boolean isLast)
             throws Http2Exception {
-        if (!isCall(headers)) {
+        if (!isGrpcRequest(headers)) {
             var reason = "its request is not gRPC";
             connection.refuse(reason);
             throw Http2Exception.connectionError(Http2Error.PROTOCOL_ERROR, reason);
         }
         super.onHeadersRead(context, id, headers, dependency, weight, isExclusive, padding, isLast);
-        int moreBytes = Math.min(headers.size() * HEADER_BYTES, PeerMemory.HEADER_TABLE_BYTES - tableBytes);
-        tableBytes += moreBytes;
+        int moreBytes =
+                Math.min(headers.size() * TABLE_BYTES_PER_HEADER, PeerMemory.HEADER_TABLE_BYTES - headerTableBytes);
+        headerTableBytes += moreBytes;
         connection.usage().charge(moreBytes, 0);
     }
 
-    private static boolean isCall(Http2Headers headers) {
+    private static boolean isGrpcRequest(Http2Headers headers) {
         return headers.size() <= HEADERS_MAX
                 && AsciiString.contentEquals("POST", headers.method())
                 && headers.path() != null
                 && PATH.matcher(headers.path()).matches()
-                && ResponseCheck.hasGrpcContent(headers)
-                && headers.get(ENCODING) == null;
+                && ResponseCheck.hasGrpcContentType(headers)
+                && headers.get(ENCODING_HEADER) == null;
     }
 }

@@ -26,13 +26,13 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
     private final Http2Connection connection;
 
     /// Set on the streams whose response has begun with valid headers.
-    private final Http2Connection.PropertyKey answered;
+    private final Http2Connection.PropertyKey hasValidHeadersKey;
 
     private ResponseCheck(ChannelHandlerContext beforeGrpc, Http2ConnectionHandler grpc) {
         super(grpc.decoder().frameListener());
         this.beforeGrpc = beforeGrpc;
         this.connection = grpc.connection();
-        this.answered = connection.newKey();
+        this.hasValidHeadersKey = connection.newKey();
     }
 
     /// Call it when gRPC has added its handler, and before that handler gets a frame.
@@ -79,20 +79,20 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
             int padding,
             boolean isLast)
             throws Http2Exception {
-        require(headers.size() <= RequestCheck.HEADERS_MAX);
+        requireGrpc(headers.size() <= RequestCheck.HEADERS_MAX);
         if (!isLast) {
-            require(hasOnly(headers, STATUS, "200") && hasGrpcContent(headers));
-            require(connection.stream(id).setProperty(answered, true) == null);
+            requireGrpc(hasSingleHeader(headers, STATUS, "200") && hasGrpcContentType(headers));
+            requireGrpc(connection.stream(id).setProperty(hasValidHeadersKey, true) == null);
         }
         super.onHeadersRead(context, id, headers, dependency, weight, isExclusive, padding, isLast);
     }
 
-    static boolean hasGrpcContent(Http2Headers headers) {
-        return hasOnly(headers, CONTENT_TYPE, "application/grpc");
+    static boolean hasGrpcContentType(Http2Headers headers) {
+        return hasSingleHeader(headers, CONTENT_TYPE, "application/grpc");
     }
 
     /// Of a repeated header, Netty reads the first value and gRPC the last.
-    private static boolean hasOnly(Http2Headers headers, AsciiString name, String value) {
+    private static boolean hasSingleHeader(Http2Headers headers, AsciiString name, String value) {
         var values = headers.getAll(name);
         return values.size() == 1 && value.contentEquals(values.getFirst());
     }
@@ -101,7 +101,7 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
     @Override
     public int onDataRead(ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean isLast)
             throws Http2Exception {
-        require(!isLast && connection.stream(id).getProperty(answered) != null);
+        requireGrpc(!isLast && connection.stream(id).getProperty(hasValidHeadersKey) != null);
         return super.onDataRead(context, id, data, padding, isLast);
     }
 
@@ -109,7 +109,7 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
         if (connection.goAwayReceived() || connection.goAwaySent()) {
             // In a task, because Netty may be visiting the streams itself.
             beforeGrpc.executor().execute(() -> {
-                if (!hasCalls()) {
+                if (!hasActiveCalls()) {
                     beforeGrpc.close();
                 }
             });
@@ -117,7 +117,7 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
     }
 
     /// The stream of a cancelled call stays active until its reset is written, which the server can prevent.
-    private boolean hasCalls() {
+    private boolean hasActiveCalls() {
         try {
             return connection.forEachActiveStream(Http2Stream::isResetSent) != null;
         } catch (Http2Exception e) {
@@ -126,7 +126,7 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
     }
 
     /// After a connection error, Netty discards all further input.
-    private void require(boolean isGrpc) throws Http2Exception {
+    private void requireGrpc(boolean isGrpc) throws Http2Exception {
         if (!isGrpc) {
             beforeGrpc.close();
             throw Http2Exception.connectionError(Http2Error.PROTOCOL_ERROR, "its response is not gRPC");

@@ -22,16 +22,16 @@ import java.util.function.Predicate;
 /// as much heap, and there can be thousands of calls.
 final class UnsentFrames extends ChannelDuplexHandler {
     /// The frames are charged in groups of this many, so that a connection that keeps up takes no lock.
-    private static final int FRAMES_IN_A_CHARGE = 32;
+    private static final int FRAMES_PER_GROUP = 32;
 
-    private static final int CHARGE_BYTES = FRAMES_IN_A_CHARGE * InboundFrames.BUFFER_OVERHEAD_BYTES;
+    private static final int GROUP_OVERHEAD_BYTES = FRAMES_PER_GROUP * InboundFrames.BUFFER_OVERHEAD_BYTES;
 
     /// Likewise, their bytes are charged in steps of this size.
     private static final int STEP_BYTES = 2 << 10;
 
     /// The sender of a larger message checks the memory while its call runs. That message may exceed the limit of all
     /// connections.
-    private static final int SMALL_BYTES_MAX = 128 << 10;
+    private static final int SMALL_FRAME_BYTES_MAX = 128 << 10;
 
     /// The heap of a call's status, with the longest trailers that a server may send.
     private static final int ENDED_STREAM_BYTES = 72 << 10;
@@ -39,12 +39,12 @@ final class UnsentFrames extends ChannelDuplexHandler {
     private final PeerMemory.Usage usage;
     private final ChannelHandlerContext grpcContext;
     private final Http2Connection connection;
-    private long count;
+    private long unsentFrameCount;
     private long unsentBytes;
-    private int endedStreams;
+    private int endedStreamCount;
 
     /// The large frames that are not included in [#unsentBytes].
-    private final Set<LargeFrame> uncharged = new HashSet<>();
+    private final Set<LargeFrame> unchargedLargeFrames = new HashSet<>();
 
     /// Whether a stream has closed since the last check.
     private boolean hasStreamClosed;
@@ -60,7 +60,7 @@ final class UnsentFrames extends ChannelDuplexHandler {
         }
 
         /// Whether a slice of it may be in the socket's queue, and so keep all of it.
-        boolean isBegun() {
+        boolean isPartlyWritten() {
             return content.readableBytes() < length;
         }
     }
@@ -73,9 +73,9 @@ final class UnsentFrames extends ChannelDuplexHandler {
         connection.addListener(new Http2ConnectionAdapter() {
             @Override
             public void onStreamClosed(Http2Stream stream) {
-                hasStreamClosed |= !uncharged.isEmpty();
-                if (endedStreams > 0) { // if it was another stream, the next read corrects that
-                    endedStreams--;
+                hasStreamClosed |= !unchargedLargeFrames.isEmpty();
+                if (endedStreamCount > 0) { // if it was another stream, the next read corrects that
+                    endedStreamCount--;
                     usage.charge(-ENDED_STREAM_BYTES, 0);
                 }
             }
@@ -86,15 +86,15 @@ final class UnsentFrames extends ChannelDuplexHandler {
     public void write(ChannelHandlerContext context, Object frame, ChannelPromise promise) throws Http2Exception {
         var content = frame instanceof ByteBufHolder data ? data.content() : Unpooled.EMPTY_BUFFER;
         int length = content.readableBytes();
-        var large = length > SMALL_BYTES_MAX ? new LargeFrame(content, length) : null;
+        var large = length > SMALL_FRAME_BYTES_MAX ? new LargeFrame(content, length) : null;
         if (large != null) {
-            uncharged.add(large);
+            unchargedLargeFrames.add(large);
         }
         var written = promise.unvoid();
         context.write(frame, written);
-        add(1, large == null ? length : 0); // after the write, because a charge may close the connection
+        addUnsent(1, large == null ? length : 0); // after the write, because a charge may close the connection
         written.addListener(result -> {
-            add(-1, large != null && uncharged.remove(large) ? 0 : -length);
+            addUnsent(-1, large != null && unchargedLargeFrames.remove(large) ? 0 : -length);
             if (!result.isSuccess() && length > 0 && !usage.isClosed()) {
                 context.executor().execute(() -> chargeDiscarded(content, length));
             }
@@ -112,37 +112,37 @@ final class UnsentFrames extends ChannelDuplexHandler {
     /// A client keeps the status of a call until the socket has taken the reset of its stream.
     private void chargeEndedStreams(ChannelHandlerContext context) throws Http2Exception {
         var queue = context.channel().unsafe().outboundBuffer();
-        int before = endedStreams;
-        endedStreams = 0;
+        int before = endedStreamCount;
+        endedStreamCount = 0;
         if (!connection.isServer() && queue != null && !queue.isEmpty()) {
             connection.forEachActiveStream(stream -> {
-                endedStreams += stream.state().remoteSideOpen() ? 0 : 1;
+                endedStreamCount += stream.state().remoteSideOpen() ? 0 : 1;
                 return true;
             });
         }
-        if (endedStreams != before) {
-            usage.charge((long) (endedStreams - before) * ENDED_STREAM_BYTES, 0);
+        if (endedStreamCount != before) {
+            usage.charge((long) (endedStreamCount - before) * ENDED_STREAM_BYTES, 0);
         }
     }
 
     /// A slice in the socket's queue keeps the whole frame. An empty write shows when that queue has passed.
     private void chargeDiscarded(ByteBuf content, int length) {
         if (content.refCnt() > 0) {
-            grpcContext.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> add(-1, -length));
-            add(1, length);
+            grpcContext.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> addUnsent(-1, -length));
+            addUnsent(1, length);
         }
     }
 
     /// A frame does not tell its call, so each one is charged that may belong to a call that has ended.
     private void chargeEndedCalls() throws Http2Exception {
-        if (uncharged.isEmpty()) {
+        if (unchargedLargeFrames.isEmpty()) {
             return;
         }
         var flow = connection.remote().flowController();
         if (hasStream(stream -> hasEnded(stream) && flow.hasFlowControlled(stream))) {
-            chargeLarge(_ -> true);
+            chargeLargeFrames(_ -> true);
         } else if (hasStreamClosed || hasStream(this::hasEnded)) {
-            chargeLarge(LargeFrame::isBegun);
+            chargeLargeFrames(LargeFrame::isPartlyWritten);
         }
         hasStreamClosed = false;
     }
@@ -157,19 +157,19 @@ final class UnsentFrames extends ChannelDuplexHandler {
                 || (!connection.isServer() && !stream.state().remoteSideOpen());
     }
 
-    private void chargeLarge(Predicate<LargeFrame> condition) {
-        var frames = uncharged.stream().filter(condition).toList();
-        frames.forEach(uncharged::remove);
-        add(0, frames.stream().mapToLong(frame -> frame.length).sum());
+    private void chargeLargeFrames(Predicate<LargeFrame> condition) {
+        var frames = unchargedLargeFrames.stream().filter(condition).toList();
+        frames.forEach(unchargedLargeFrames::remove);
+        addUnsent(0, frames.stream().mapToLong(frame -> frame.length).sum());
     }
 
-    private void add(int frames, long bytes) {
-        long groups = (count + frames) / FRAMES_IN_A_CHARGE - count / FRAMES_IN_A_CHARGE;
+    private void addUnsent(int frames, long bytes) {
+        long groups = (unsentFrameCount + frames) / FRAMES_PER_GROUP - unsentFrameCount / FRAMES_PER_GROUP;
         long steps = (unsentBytes + bytes) / STEP_BYTES - unsentBytes / STEP_BYTES;
-        count += frames;
+        unsentFrameCount += frames;
         unsentBytes += bytes;
         if (groups != 0 || steps != 0) {
-            usage.charge(groups * CHARGE_BYTES, steps * STEP_BYTES);
+            usage.charge(groups * GROUP_OVERHEAD_BYTES, steps * STEP_BYTES);
         }
     }
 }

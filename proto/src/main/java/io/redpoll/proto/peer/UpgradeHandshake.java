@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 /// A failed AUTH does not end the handshake, because the server may need no password.
 final class UpgradeHandshake extends ByteToMessageDecoder {
     /// Long enough for a peer that is just starting on a busy machine.
-    private static final int SECONDS_MAX = 20;
+    private static final int TIMEOUT_SECONDS = 20;
 
     private static final int LINE_BYTES_MAX = 4096;
 
@@ -28,13 +28,13 @@ final class UpgradeHandshake extends ByteToMessageDecoder {
     /// Asked each time, because a login can be large, and can change while many handshakes wait.
     private final Supplier<PeerLogin> currentLogin;
 
-    private final String request;
+    private final String upgradeRequest;
     private final boolean isEncrypted;
     private boolean awaitsAuthReply;
     private String authError = "";
 
-    UpgradeHandshake(Supplier<PeerLogin> currentLogin, String request, boolean isEncrypted) {
-        this.request = request;
+    UpgradeHandshake(Supplier<PeerLogin> currentLogin, String upgradeRequest, boolean isEncrypted) {
+        this.upgradeRequest = upgradeRequest;
         this.currentLogin = currentLogin;
         this.isEncrypted = isEncrypted;
     }
@@ -46,14 +46,14 @@ final class UpgradeHandshake extends ByteToMessageDecoder {
         var login = currentLogin.get();
         awaitsAuthReply = !login.password().isEmpty();
         if (awaitsAuthReply) {
-            requests.writeBytes(CommandEncoder.encode(CommandEncoder.auth(login.user(), login.password())));
+            requests.writeBytes(CommandEncoder.encode(CommandEncoder.authCommand(login.user(), login.password())));
         }
-        requests.writeCharSequence(request, UTF_8);
+        requests.writeCharSequence(upgradeRequest, UTF_8);
         context.writeAndFlush(requests);
         var timeout = context.executor()
                 .schedule(
-                        () -> fail(context, new IOException("no reply within " + SECONDS_MAX + " s")),
-                        SECONDS_MAX,
+                        () -> fail(context, new IOException("no reply within " + TIMEOUT_SECONDS + " s")),
+                        TIMEOUT_SECONDS,
                         TimeUnit.SECONDS);
         context.channel().closeFuture().addListener(closed -> timeout.cancel(false));
     }
@@ -82,17 +82,17 @@ final class UpgradeHandshake extends ByteToMessageDecoder {
             context.pipeline().remove(this); // passes on the first bytes of HTTP/2
         } else {
             in.skipBytes(in.readableBytes());
-            fail(context, refusal(reply.startsWith("-") ? reply.substring(1) : reply));
+            fail(context, exceptionForErrorReply(reply.startsWith("-") ? reply.substring(1) : reply));
         }
     }
 
-    private IOException refusal(String error) {
+    private IOException exceptionForErrorReply(String error) {
         if (error.startsWith("ERR unknown command") || error.startsWith("ERR unsupported command")) {
             return new OtherServerException();
         }
         if (error.startsWith("NOAUTH")) {
             return new LoginException(withoutFullStop(authError.isEmpty() ? error : authError) + ". "
-                    + currentLogin.get().advice());
+                    + currentLogin.get().adviceOnRefusal());
         }
         return error.startsWith("DENIED") ? new LoginException(error) : new IOException(error);
     }
@@ -106,7 +106,9 @@ final class UpgradeHandshake extends ByteToMessageDecoder {
     public void channelInactive(ChannelHandlerContext context) throws Exception {
         var advice = isEncrypted ? "" : ". If the port needs TLS, set tls-replication or tls-cluster";
         context.fireExceptionCaught(
-                authError.isEmpty() ? new IOException("it has closed the connection" + advice) : refusal(authError));
+                authError.isEmpty()
+                        ? new IOException("it has closed the connection" + advice)
+                        : exceptionForErrorReply(authError));
         super.channelInactive(context);
     }
 

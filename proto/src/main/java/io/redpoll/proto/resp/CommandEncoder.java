@@ -23,7 +23,7 @@ public final class CommandEncoder {
     /// The words of AUTH.
     ///
     /// @param user empty for the default user
-    public static String[] auth(String user, String password) {
+    public static String[] authCommand(String user, String password) {
         return user.isEmpty() ? new String[] {"AUTH", password} : new String[] {"AUTH", user, password};
     }
 

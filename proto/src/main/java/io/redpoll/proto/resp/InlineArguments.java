@@ -13,15 +13,15 @@ final class InlineArguments {
 
     /// Adds copies of a line's arguments to `requests`.
     ///
-    /// @param copy memory for as many bytes as the line has
+    /// @param targetAddress memory for as many bytes as the line has
     /// @return false if quotes are not balanced
-    static boolean split(long from, long lineEnd, long copy, Requests requests) {
+    static boolean split(long from, long lineEnd, long targetAddress, Requests requests) {
         long to = from;
         while (to < lineEnd && Memory.getByte(to) != 0) {
             to++;
         }
         long at = from;
-        long out = copy;
+        long out = targetAddress;
         while (true) {
             while (at < to && isBlank(Memory.getByte(at))) {
                 at++;
@@ -29,21 +29,21 @@ final class InlineArguments {
             if (at == to) {
                 return true;
             }
-            at = argument(at, to, out, requests);
+            at = readArgument(at, to, out, requests);
             if (at < 0) {
                 return false;
             }
-            out += requests.openLength(requests.open() - 1);
+            out += requests.pendingArgumentLength(requests.pendingArgumentCount() - 1);
         }
     }
 
     /// Reads one argument and returns the address after it, or −1.
-    private static long argument(long from, long to, long copy, Requests requests) {
+    private static long readArgument(long from, long to, long targetAddress, Requests requests) {
         long at = from;
-        long out = copy;
+        long out = targetAddress;
         while (at < to) {
             byte next = Memory.getByte(at);
-            if (separates(next)) {
+            if (isSeparator(next)) {
                 break;
             }
             at++;
@@ -58,11 +58,15 @@ final class InlineArguments {
                     closed = true;
                 } else if (quoted == '\\' && at < to && (next == '"' || Memory.getByte(at) == '\'')) {
                     byte escaped = Memory.getByte(at++);
-                    if (escaped == 'x' && next == '"' && at + 2 <= to && hex(at) >= 0 && hex(at + 1) >= 0) {
-                        Memory.putByte(out++, (byte) (hex(at) * 16 + hex(at + 1)));
+                    if (escaped == 'x'
+                            && next == '"'
+                            && at + 2 <= to
+                            && hexDigitAt(at) >= 0
+                            && hexDigitAt(at + 1) >= 0) {
+                        Memory.putByte(out++, (byte) (hexDigitAt(at) * 16 + hexDigitAt(at + 1)));
                         at += 2;
                     } else {
-                        Memory.putByte(out++, next == '"' ? escape(escaped) : escaped);
+                        Memory.putByte(out++, next == '"' ? unescape(escaped) : escaped);
                     }
                 } else {
                     Memory.putByte(out++, quoted);
@@ -73,11 +77,11 @@ final class InlineArguments {
             }
             break;
         }
-        requests.add(copy, (int) (out - copy));
+        requests.addArgument(targetAddress, (int) (out - targetAddress));
         return at;
     }
 
-    private static byte escape(byte letter) {
+    private static byte unescape(byte letter) {
         return switch (letter) {
             case 'n' -> '\n';
             case 'r' -> '\r';
@@ -88,7 +92,7 @@ final class InlineArguments {
         };
     }
 
-    private static int hex(long address) {
+    private static int hexDigitAt(long address) {
         return Character.digit(Memory.getByte(address), 16);
     }
 
@@ -96,7 +100,7 @@ final class InlineArguments {
         return value == ' ' || (value >= '\t' && value <= '\r');
     }
 
-    private static boolean separates(byte value) {
+    private static boolean isSeparator(byte value) {
         return value == ' ' || value == '\t' || value == '\n' || value == '\r';
     }
 }

@@ -17,7 +17,7 @@ import java.util.function.IntSupplier;
 /// All input is consumed at once. Otherwise an incomplete reply would keep the buffer of a whole burst.
 public final class ReplyDecoder extends ByteToMessageDecoder {
     /// Enough for the INFO of a master with hundreds of replicas.
-    private static final int BYTES_MAX = 64 << 10;
+    private static final int REPLY_BYTES_MAX = 64 << 10;
 
     /// Unlike UTF-8, it never takes two bytes of heap for one.
     private static final Charset CHARSET = StandardCharsets.ISO_8859_1;
@@ -27,7 +27,7 @@ public final class ReplyDecoder extends ByteToMessageDecoder {
     private final IntSupplier keptBytesMax;
 
     /// The beginning of the current line or bulk string.
-    private ByteBuf kept = Unpooled.EMPTY_BUFFER;
+    private ByteBuf keptPrefix = Unpooled.EMPTY_BUFFER;
 
     /// How much of the current line or bulk string has arrived.
     private int receivedBytes;
@@ -36,7 +36,7 @@ public final class ReplyDecoder extends ByteToMessageDecoder {
     private int bulkBytes = -1;
 
     /// How many requests have no reply yet.
-    private long expected;
+    private long pendingReplyCount;
 
     /// @param keptBytesMax returns the length to which a reply is cut, after its last complete line if it has one
     public ReplyDecoder(IntSupplier keptBytesMax) {
@@ -44,58 +44,58 @@ public final class ReplyDecoder extends ByteToMessageDecoder {
     }
 
     /// Called for each request. Any other reply is an error, so that a server cannot keep the event loop busy.
-    public void expect() {
-        expected++;
+    public void expectReply() {
+        pendingReplyCount++;
     }
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> replies) {
-        if (expected == 0) {
+        if (pendingReplyCount == 0) {
             in.skipBytes(in.readableBytes());
             throw new CorruptedFrameException("a reply without a request");
         }
         int missingBytes = bulkBytes < 0 ? in.bytesBefore((byte) '\n') + 1 : bulkBytes + LINE_END_BYTES - receivedBytes;
         boolean isComplete = missingBytes > 0 && missingBytes <= in.readableBytes();
-        receive(context, in.readSlice(isComplete ? missingBytes : in.readableBytes()));
+        appendPart(context, in.readSlice(isComplete ? missingBytes : in.readableBytes()));
         if (!isComplete) {
             return;
         }
         var text = takeText();
         if (bulkBytes >= 0) {
-            expected--;
-            replies.add(content(text));
+            pendingReplyCount--;
+            replies.add(bulkContent(text));
             bulkBytes = -1;
             return;
         }
         var line = text.stripTrailing();
         if (line.startsWith("$") && !line.equals("$-1")) {
-            bulkBytes = bound(parse(line.substring(1)));
+            bulkBytes = requireValidLength(parseLength(line.substring(1)));
         } else {
-            expected--;
+            pendingReplyCount--;
             replies.add(line);
         }
     }
 
-    private void receive(ChannelHandlerContext context, ByteBuf part) {
-        int count = Math.min(part.readableBytes(), keptBytesMax.getAsInt() - kept.readableBytes());
+    private void appendPart(ChannelHandlerContext context, ByteBuf part) {
+        int count = Math.min(part.readableBytes(), keptBytesMax.getAsInt() - keptPrefix.readableBytes());
         receivedBytes += part.readableBytes();
-        bound(Math.max(0, receivedBytes - LINE_END_BYTES));
+        requireValidLength(Math.max(0, receivedBytes - LINE_END_BYTES));
         if (count > 0) {
-            if (!kept.isReadable()) {
-                kept = context.alloc().directBuffer(count);
+            if (!keptPrefix.isReadable()) {
+                keptPrefix = context.alloc().directBuffer(count);
             }
-            kept.writeBytes(part, count);
+            keptPrefix.writeBytes(part, count);
         }
     }
 
     private String takeText() {
-        var text = kept.toString(CHARSET);
-        releaseKept();
+        var text = keptPrefix.toString(CHARSET);
+        releaseKeptPrefix();
         receivedBytes = 0;
         return text;
     }
 
-    private String content(String text) {
+    private String bulkContent(String text) {
         if (text.length() >= bulkBytes) {
             return text.substring(0, bulkBytes);
         }
@@ -103,7 +103,7 @@ public final class ReplyDecoder extends ByteToMessageDecoder {
         return end == 0 ? text : text.substring(0, end);
     }
 
-    private static long parse(String length) {
+    private static long parseLength(String length) {
         try {
             return Long.parseLong(length);
         } catch (NumberFormatException e) {
@@ -111,8 +111,8 @@ public final class ReplyDecoder extends ByteToMessageDecoder {
         }
     }
 
-    private static int bound(long bytes) {
-        if (bytes < 0 || bytes > BYTES_MAX) {
+    private static int requireValidLength(long bytes) {
+        if (bytes < 0 || bytes > REPLY_BYTES_MAX) {
             throw new CorruptedFrameException("a reply of " + bytes + " bytes");
         }
         return (int) bytes;
@@ -120,11 +120,11 @@ public final class ReplyDecoder extends ByteToMessageDecoder {
 
     @Override
     protected void handlerRemoved0(ChannelHandlerContext context) {
-        releaseKept();
+        releaseKeptPrefix();
     }
 
-    private void releaseKept() {
-        kept.release();
-        kept = Unpooled.EMPTY_BUFFER;
+    private void releaseKeptPrefix() {
+        keptPrefix.release();
+        keptPrefix = Unpooled.EMPTY_BUFFER;
     }
 }

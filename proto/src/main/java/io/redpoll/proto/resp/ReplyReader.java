@@ -23,10 +23,10 @@ public final class ReplyReader {
     private static final int DEPTH_MAX = 16;
 
     /// Far more than the replies of commands have, and little enough for the stack.
-    private static final int WHOLE_DEPTH_MAX = 1_000;
+    private static final int TRUSTED_DEPTH_MAX = 1_000;
 
     /// What an element counts besides its bytes, so that the number of empty elements is limited too.
-    private static final int ELEMENT_BYTES = 32;
+    private static final int ELEMENT_OVERHEAD_BYTES = 32;
 
     /// A simple string or an error.
     ///
@@ -46,10 +46,10 @@ public final class ReplyReader {
     private final InputStream in;
 
     /// The beginning of the current line, which survives a timeout.
-    private final StringBuilder line = new StringBuilder();
+    private final StringBuilder partialLine = new StringBuilder();
 
     private long bytesLeft;
-    private boolean isCut;
+    private boolean isTruncated;
 
     /// @param in should be buffered, because lines are read byte by byte
     public ReplyReader(InputStream in) {
@@ -59,68 +59,68 @@ public final class ReplyReader {
     /// Reads the beginning of a reply of any size: a [Status], a `Long`, a `byte[]`, a list of replies, or null.
     ///
     /// A [Status] may be read again after a timeout, and is always read to its end. If another reply
-    /// [was cut][#isCut()], the connection must be closed.
+    /// [was cut][#isTruncated()], the connection must be closed.
     public @Nullable Object readAtMost(int bytesMax) throws IOException {
         bytesLeft = bytesMax;
-        isCut = false;
-        return read(bytesMax, DEPTH_MAX);
+        isTruncated = false;
+        return readReply(bytesMax, DEPTH_MAX);
     }
 
     /// Whether a part of the last reply is missing.
-    public boolean isCut() {
-        return isCut;
+    public boolean isTruncated() {
+        return isTruncated;
     }
 
     /// Like [#readAtMost(int)], for a trusted server: fails instead of cutting, and only at 2 GiB.
     public @Nullable Object readWhole() throws IOException {
         bytesLeft = Integer.MAX_VALUE;
-        isCut = false;
-        var reply = read(Integer.MAX_VALUE, WHOLE_DEPTH_MAX);
-        if (isCut) {
+        isTruncated = false;
+        var reply = readReply(Integer.MAX_VALUE, TRUSTED_DEPTH_MAX);
+        if (isTruncated) {
             throw new ProtocolException("the reply is too large");
         }
         return reply;
     }
 
-    private @Nullable Object read(int lineBytesMax, int depthLeft) throws IOException {
-        var head = line(lineBytesMax, Overflow.CUT);
-        bytesLeft -= ELEMENT_BYTES + head.length() - 1;
+    private @Nullable Object readReply(int lineBytesMax, int depthLeft) throws IOException {
+        var head = readLine(lineBytesMax, Overflow.CUT);
+        bytesLeft -= ELEMENT_OVERHEAD_BYTES + head.length() - 1;
         return switch (head.isEmpty() ? ' ' : head.charAt(0)) {
             case '+', '-' -> new Status(head.substring(1), head.startsWith("-"));
-            case ':' -> number(head, Long.MAX_VALUE);
-            case '$' -> string(number(head, Long.MAX_VALUE));
-            case '*' -> list(number(head, Long.MAX_VALUE), lineBytesMax, depthLeft);
+            case ':' -> parseNumber(head, Long.MAX_VALUE);
+            case '$' -> readBulkString(parseNumber(head, Long.MAX_VALUE));
+            case '*' -> readArray(parseNumber(head, Long.MAX_VALUE), lineBytesMax, depthLeft);
             default -> throw new ProtocolException("the reply is not RESP2");
         };
     }
 
-    private byte @Nullable [] string(long length) throws IOException {
+    private byte @Nullable [] readBulkString(long length) throws IOException {
         if (length < 0) {
             return null;
         }
         var bytes = new byte[(int) Math.clamp(bytesLeft, 0, length)];
         if (in.readNBytes(bytes, 0, bytes.length) < bytes.length) {
-            throw closed();
+            throw connectionClosedError();
         }
         bytesLeft -= bytes.length;
         if (bytes.length < length) {
-            isCut = true;
+            isTruncated = true;
         } else {
             in.skipNBytes(2);
         }
         return bytes;
     }
 
-    private @Nullable List<@Nullable Object> list(long count, int lineBytesMax, int depthLeft) throws IOException {
+    private @Nullable List<@Nullable Object> readArray(long count, int lineBytesMax, int depthLeft) throws IOException {
         if (count < 0) {
             return null;
         }
         var elements = new ArrayList<@Nullable Object>();
-        while (elements.size() < count && !isCut) {
+        while (elements.size() < count && !isTruncated) {
             if (bytesLeft <= 0 || depthLeft == 0) {
-                isCut = true;
+                isTruncated = true;
             } else {
-                elements.add(read(lineBytesMax, depthLeft - 1));
+                elements.add(readReply(lineBytesMax, depthLeft - 1));
             }
         }
         return elements;
@@ -134,22 +134,22 @@ public final class ReplyReader {
     public List<String> readTexts(int elementsMax, int bytesMax) throws IOException {
         var head = readLine(bytesMax + 1);
         if (!head.startsWith("*")) {
-            return List.of(text(head, bytesMax));
+            return List.of(readText(head, bytesMax));
         }
         var texts = new ArrayList<String>();
         int leftBytes = bytesMax;
-        for (long count = number(head, elementsMax); count > 0; count--) {
-            texts.add(text(readLine(bytesMax + 1), leftBytes));
+        for (long count = parseNumber(head, elementsMax); count > 0; count--) {
+            texts.add(readText(readLine(bytesMax + 1), leftBytes));
             leftBytes -= texts.getLast().length();
         }
         return List.copyOf(texts);
     }
 
-    private String text(String head, int bytesMax) throws IOException {
+    private String readText(String head, int bytesMax) throws IOException {
         if (!head.startsWith("$")) {
-            return head.length() > bytesMax ? "" : utf8(head);
+            return head.length() > bytesMax ? "" : decodeAsUtf8(head);
         }
-        long length = number(head, Integer.MAX_VALUE);
+        long length = parseNumber(head, Integer.MAX_VALUE);
         if (length < 0) {
             return "";
         }
@@ -166,14 +166,14 @@ public final class ReplyReader {
 
     /// Like [#firstError(RespWriter)], without the errors that the caller expects.
     public static String firstError(RespWriter replies, Predicate<String> isExpected) {
-        var reader = new ReplyReader(replies.written());
+        var reader = new ReplyReader(replies.asInputStream());
         try {
             while (reader.in.available() > 0) {
                 var head = reader.readLine(Integer.MAX_VALUE);
                 if (head.startsWith("$")) {
-                    var _ = reader.text(head, 0);
-                } else if (head.startsWith("-") && !isExpected.test(utf8(head.substring(1)))) {
-                    return utf8(head.substring(1));
+                    var _ = reader.readText(head, 0);
+                } else if (head.startsWith("-") && !isExpected.test(decodeAsUtf8(head.substring(1)))) {
+                    return decodeAsUtf8(head.substring(1));
                 }
             }
             return "";
@@ -186,30 +186,30 @@ public final class ReplyReader {
     ///
     /// @param bytesMax the limit for all bytes before the line feed, including carriage returns
     public String readLine(int bytesMax) throws IOException {
-        return line(bytesMax, Overflow.FAIL);
+        return readLine(bytesMax, Overflow.FAIL);
     }
 
-    private String line(int bytesMax, Overflow overflow) throws IOException {
+    private String readLine(int bytesMax, Overflow overflow) throws IOException {
         long count = 0;
         for (int next = in.read(); next != '\n'; next = in.read()) {
             if (next < 0) {
-                throw closed();
+                throw connectionClosedError();
             }
             if (++count > bytesMax && overflow == Overflow.FAIL) {
                 throw new ProtocolException("the reply is too long for a single line");
             }
-            if (next != '\r' && line.length() < bytesMax) {
-                line.append((char) next);
+            if (next != '\r' && partialLine.length() < bytesMax) {
+                partialLine.append((char) next);
             } else if (next != '\r') {
-                isCut = true;
+                isTruncated = true;
             }
         }
-        var text = line.toString();
-        line.setLength(0);
+        var text = partialLine.toString();
+        partialLine.setLength(0);
         return text;
     }
 
-    private static long number(String head, long max) throws ProtocolException {
+    private static long parseNumber(String head, long max) throws ProtocolException {
         try {
             long number = Long.parseLong(head, 1, head.length(), 10);
             if (number <= max) {
@@ -221,11 +221,11 @@ public final class ReplyReader {
         throw new ProtocolException("a reply that begins with '" + head + "'");
     }
 
-    private static String utf8(String line) {
+    private static String decodeAsUtf8(String line) {
         return new String(line.getBytes(ISO_8859_1), UTF_8);
     }
 
-    private static EOFException closed() {
+    private static EOFException connectionClosedError() {
         return new EOFException("the node has closed the connection");
     }
 }

@@ -18,26 +18,26 @@ public final class Requests {
     /// The most heap that a parsed argument takes, while the arrays double.
     public static final long ARGUMENT_HEAP_BYTES = 3 * ARGUMENT_BYTES;
 
-    private static final int COPY_BYTES = 4 * 1024;
+    private static final int INLINE_COPY_BYTES_MIN = 4 * 1024;
 
     /// [#shrink()] frees arrays that have room for more arguments than this, because only very large requests need
     /// them.
     private static final int ARGUMENTS_KEPT_MAX = 16 * 1024;
 
     private int count;
-    private int[] firstArgument = new int[65];
-    private long[] start = new long[64];
-    private long[] end = new long[64];
-    private boolean[] inline = new boolean[64];
+    private int[] firstArgumentIndexes = new int[65];
+    private long[] startAddresses = new long[64];
+    private long[] endAddresses = new long[64];
+    private boolean[] inlineFlags = new boolean[64];
 
     private int argumentTotal;
-    private long[] address = new long[256];
-    private int[] length = new int[256];
+    private long[] argumentAddresses = new long[256];
+    private int[] argumentLengths = new int[256];
 
     // Copies of the arguments of inline commands. The garbage collector unmaps the memory when a larger block replaces
     // it.
-    private MemorySegment copies = MemorySegment.NULL;
-    private long copied;
+    private MemorySegment inlineCopies = MemorySegment.NULL;
+    private long inlineCopiedBytes;
 
     public void clear() {
         count = 0;
@@ -48,7 +48,7 @@ public final class Requests {
     /// that they need.
     ///
     /// @return false if the heap has no room for that
-    public boolean tryClearFor(int requests, int arguments) {
+    public boolean tryClearAndReserve(int requests, int arguments) {
         clear();
         if (arguments <= UNCHECKED_ARGUMENTS_MAX) {
             return true;
@@ -57,11 +57,11 @@ public final class Requests {
             if (!MeasuredHeap.hasRoom(REQUEST_BYTES * requests + ARGUMENT_BYTES * arguments)) {
                 return false;
             }
-            if (arguments > address.length) {
-                address = new long[arguments];
-                length = new int[arguments];
+            if (arguments > argumentAddresses.length) {
+                argumentAddresses = new long[arguments];
+                argumentLengths = new int[arguments];
             }
-            if (requests > start.length) {
+            if (requests > startAddresses.length) {
                 allocateRequests(requests);
             }
         }
@@ -69,20 +69,20 @@ public final class Requests {
     }
 
     private void allocateRequests(int requests) {
-        start = new long[requests];
-        end = new long[requests];
-        inline = new boolean[requests];
-        firstArgument = new int[requests + 1];
+        startAddresses = new long[requests];
+        endAddresses = new long[requests];
+        inlineFlags = new boolean[requests];
+        firstArgumentIndexes = new int[requests + 1];
     }
 
     /// Frees arrays that are only needed for very large requests. All requests are removed.
     public void shrink() {
-        if (address.length > ARGUMENTS_KEPT_MAX) {
+        if (argumentAddresses.length > ARGUMENTS_KEPT_MAX) {
             clear();
-            address = new long[256];
-            length = new int[256];
+            argumentAddresses = new long[256];
+            argumentLengths = new int[256];
         }
-        if (start.length > ARGUMENTS_KEPT_MAX) {
+        if (startAddresses.length > ARGUMENTS_KEPT_MAX) {
             clear();
             allocateRequests(64);
         }
@@ -94,96 +94,96 @@ public final class Requests {
     }
 
     /// Number of arguments of a request, including the command's name; at least 1.
-    public int arguments(int request) {
-        return firstArgument[request + 1] - firstArgument[request];
+    public int argumentCount(int request) {
+        return firstArgumentIndexes[request + 1] - firstArgumentIndexes[request];
     }
 
     public long address(int request, int argument) {
-        return address[firstArgument[request] + argument];
+        return argumentAddresses[firstArgumentIndexes[request] + argument];
     }
 
     public int length(int request, int argument) {
-        return length[firstArgument[request] + argument];
+        return argumentLengths[firstArgumentIndexes[request] + argument];
     }
 
     /// The address of the request's first byte.
-    public long start(int request) {
-        return start[request];
+    public long startAddress(int request) {
+        return startAddresses[request];
     }
 
     /// The address after the request's last byte.
-    public long end(int request) {
-        return end[request];
+    public long endAddress(int request) {
+        return endAddresses[request];
     }
 
     /// Whether it is an inline command, so that its bytes are not RESP.
     public boolean isInline(int request) {
-        return inline[request];
+        return inlineFlags[request];
     }
 
     // The following methods are for RespReader: it adds the arguments of a request first, and closes the request when
     // it is complete.
 
-    void add(long argumentAddress, int argumentLength) {
-        if (argumentTotal == address.length) {
-            address = Arrays.copyOf(address, argumentTotal * 2);
-            length = Arrays.copyOf(length, argumentTotal * 2);
+    void addArgument(long argumentAddress, int argumentLength) {
+        if (argumentTotal == argumentAddresses.length) {
+            argumentAddresses = Arrays.copyOf(argumentAddresses, argumentTotal * 2);
+            argumentLengths = Arrays.copyOf(argumentLengths, argumentTotal * 2);
         }
-        address[argumentTotal] = argumentAddress;
-        length[argumentTotal] = argumentLength;
+        argumentAddresses[argumentTotal] = argumentAddress;
+        argumentLengths[argumentTotal] = argumentLength;
         argumentTotal++;
     }
 
     void close(long startAddress, long endAddress, boolean isInline) {
-        if (count == start.length) {
-            start = Arrays.copyOf(start, count * 2);
-            end = Arrays.copyOf(end, count * 2);
-            inline = Arrays.copyOf(inline, count * 2);
-            firstArgument = Arrays.copyOf(firstArgument, count * 2 + 1);
+        if (count == startAddresses.length) {
+            startAddresses = Arrays.copyOf(startAddresses, count * 2);
+            endAddresses = Arrays.copyOf(endAddresses, count * 2);
+            inlineFlags = Arrays.copyOf(inlineFlags, count * 2);
+            firstArgumentIndexes = Arrays.copyOf(firstArgumentIndexes, count * 2 + 1);
         }
-        start[count] = startAddress;
-        end[count] = endAddress;
-        inline[count] = isInline;
+        startAddresses[count] = startAddress;
+        endAddresses[count] = endAddress;
+        inlineFlags[count] = isInline;
         count++;
-        firstArgument[count] = argumentTotal;
+        firstArgumentIndexes[count] = argumentTotal;
     }
 
     /// Memory for `bytes` bytes, valid until the next [#clear()]; 0 if there is not enough left.
-    long room(long bytes) {
+    long reserveInlineCopy(long bytes) {
         if (count == 0) {
-            copied = 0;
+            inlineCopiedBytes = 0;
         }
-        if (copied + bytes >= copies.byteSize()) {
+        if (inlineCopiedBytes + bytes >= inlineCopies.byteSize()) {
             if (count > 0) {
                 return 0;
             }
             // Doubled, because the replaced blocks may wait long for a garbage collection.
-            copies = Arena.ofAuto().allocate(Math.max(COPY_BYTES, 2 * bytes));
+            inlineCopies = Arena.ofAuto().allocate(Math.max(INLINE_COPY_BYTES_MIN, 2 * bytes));
         }
-        long room = copies.address() + copied;
-        copied += bytes;
+        long room = inlineCopies.address() + inlineCopiedBytes;
+        inlineCopiedBytes += bytes;
         return room;
     }
 
     /// Number of arguments of the incomplete request.
-    int open() {
-        return argumentTotal - firstArgument[count];
+    int pendingArgumentCount() {
+        return argumentTotal - firstArgumentIndexes[count];
     }
 
-    long openAddress(int argument) {
-        return address[firstArgument[count] + argument];
+    long pendingArgumentAddress(int argument) {
+        return argumentAddresses[firstArgumentIndexes[count] + argument];
     }
 
-    int openLength(int argument) {
-        return length[firstArgument[count] + argument];
+    int pendingArgumentLength(int argument) {
+        return argumentLengths[firstArgumentIndexes[count] + argument];
     }
 
     /// How many arguments fit before the arrays grow.
     int argumentCapacity() {
-        return address.length;
+        return argumentAddresses.length;
     }
 
-    void dropOpen() {
-        argumentTotal = firstArgument[count];
+    void dropPendingArguments() {
+        argumentTotal = firstArgumentIndexes[count];
     }
 }

@@ -26,7 +26,7 @@ public final class RespClient implements AutoCloseable {
     private final Socket socket;
     private final InputStream in;
     private final OutputStream out;
-    private final ReplyReader replies;
+    private final ReplyReader replyReader;
 
     /// A client on streams that are connected already.
     ///
@@ -35,7 +35,7 @@ public final class RespClient implements AutoCloseable {
         this.socket = socket;
         this.in = new BufferedInputStream(in, buffers.inputBytes);
         this.out = buffers.outputBytes == 0 ? out : new BufferedOutputStream(out, buffers.outputBytes);
-        this.replies = new ReplyReader(this.in);
+        this.replyReader = new ReplyReader(this.in);
     }
 
     /// Connects a socket, and closes it if that fails. Another thread can close it to cancel the attempt.
@@ -77,8 +77,8 @@ public final class RespClient implements AutoCloseable {
         return out;
     }
 
-    public ReplyReader replies() {
-        return replies;
+    public ReplyReader replyReader() {
+        return replyReader;
     }
 
     /// The data after the last reply, such as an RDB file.
@@ -87,7 +87,7 @@ public final class RespClient implements AutoCloseable {
     }
 
     /// Sets the time without data after which reading fails.
-    public void timeoutMs(int timeoutMs) throws IOException {
+    public void setTimeoutMs(int timeoutMs) throws IOException {
         socket.setSoTimeout(timeoutMs);
     }
 

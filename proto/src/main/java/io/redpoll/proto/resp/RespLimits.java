@@ -5,25 +5,25 @@ import io.redpoll.platform.process.HeapBudget;
 
 /// The limits for the requests of a client.
 ///
-/// @param arguments number of arguments in a request
-/// @param argumentBytes size of an argument
-/// @param inlineBytes size of an inline command, and of a line with the length of an array or a string
-/// @param authenticated false if errors must say that the limits apply because the client has not authenticated
-public record RespLimits(int arguments, long argumentBytes, int inlineBytes, boolean authenticated) {
+/// @param argumentsMax number of arguments in a request
+/// @param argumentBytesMax size of an argument
+/// @param inlineBytesMax size of an inline command, and of a line with the length of an array or a string
+/// @param isAuthenticated false if errors must say that the limits apply because the client has not authenticated
+public record RespLimits(int argumentsMax, long argumentBytesMax, int inlineBytesMax, boolean isAuthenticated) {
     /// The most arguments of any request, including the command's name. Each needs some bytes of heap, even if it is
     /// empty.
     public static final int ARGUMENTS_MAX = 1024 * 1024;
 
-    private static final int INLINE_BYTES = 64 * 1024;
+    private static final int INLINE_BYTES_MAX = 64 * 1024;
 
     /// Servers send no long inline commands. Their arguments would take more heap than is expected for their size.
-    private static final int MASTER_INLINE_BYTES = 256;
+    private static final int MASTER_INLINE_BYTES_MAX = 256;
 
     /// Before authentication: 10 arguments of 16 KiB, as in Redis (networking.c, processMultibulkBuffer).
-    public static final RespLimits UNAUTHENTICATED = new RespLimits(10, 16 * 1024, INLINE_BYTES, false);
+    public static final RespLimits UNAUTHENTICATED = new RespLimits(10, 16 * 1024, INLINE_BYTES_MAX, false);
 
     /// Any number of arguments, and Redis's default of `proto-max-bulk-len`.
-    public static final RespLimits DEFAULT = new RespLimits(Integer.MAX_VALUE, 512L << 20, INLINE_BYTES, true);
+    public static final RespLimits DEFAULT = new RespLimits(Integer.MAX_VALUE, 512L << 20, INLINE_BYTES_MAX, true);
 
     /// The limits for requests that this process or another node has written, for instance in the journal. They
     /// allow everything that can be stored, regardless of `proto-max-bulk-len`. The number of arguments is
@@ -35,13 +35,13 @@ public record RespLimits(int arguments, long argumentBytes, int inlineBytes, boo
     public static final RespLimits MASTER = new RespLimits(
             Math.clamp(HeapBudget.COMMANDS.bytesMax() / 42, 1, Integer.MAX_VALUE),
             Slice.VALUE_BYTES_MAX,
-            MASTER_INLINE_BYTES,
+            MASTER_INLINE_BYTES_MAX,
             true);
 
     /// For a client that has authenticated.
     ///
-    /// @param argumentBytes `proto-max-bulk-len`
-    public static RespLimits ofClient(long argumentBytes) {
-        return new RespLimits(ARGUMENTS_MAX, argumentBytes, INLINE_BYTES, true);
+    /// @param argumentBytesMax `proto-max-bulk-len`
+    public static RespLimits ofClient(long argumentBytesMax) {
+        return new RespLimits(ARGUMENTS_MAX, argumentBytesMax, INLINE_BYTES_MAX, true);
     }
 }

@@ -21,10 +21,10 @@ public final class RespReader {
     private static final int FAILED = -3;
 
     /// The limit for the payload of RESTORE, whatever the limit for arguments is.
-    private static final int PAYLOAD_BYTES_MAX = 1 << 30;
+    private static final int RESTORE_PAYLOAD_BYTES_MAX = 1 << 30;
 
     /// A connection does not keep arrays that have room for more arguments than this.
-    private static final int KEPT_MAX = 32;
+    private static final int RETAINED_CAPACITY_MAX = 32;
 
     /// The heap memory for each argument: its offset and length in this class, and later its address and length in
     /// [Requests].
@@ -34,60 +34,62 @@ public final class RespReader {
     private @Nullable String error;
 
     // The request in progress; offsets are relative to its first byte.
-    private int expected = ARGUMENTS_UNKNOWN;
-    private int pendingLength = LENGTH_UNKNOWN;
+    private int expectedArguments = ARGUMENTS_UNKNOWN;
+    private int pendingArgumentBytes = LENGTH_UNKNOWN;
     private long resumeOffset;
-    private int keptCount;
-    private long[] keptOffset = new long[0];
-    private int[] keptLength = new int[0];
+    private int savedArgumentCount;
+    private long[] savedArgumentOffsets = new long[0];
+    private int[] savedArgumentLengths = new int[0];
 
     // Set by number(): the end of the line with the number.
-    private long afterNumber;
+    private long addressAfterNumber;
 
     public RespReader(RespLimits limits) {
         this.limits = limits;
     }
 
-    public void limits(RespLimits newLimits) {
+    public void setLimits(RespLimits newLimits) {
         limits = newLimits;
     }
 
     /// Forgets an incomplete request, so that the next [#read] parses it from its first byte.
-    public void forget() {
-        expected = ARGUMENTS_UNKNOWN;
-        pendingLength = LENGTH_UNKNOWN;
+    public void forgetIncompleteRequest() {
+        expectedArguments = ARGUMENTS_UNKNOWN;
+        pendingArgumentBytes = LENGTH_UNKNOWN;
         resumeOffset = 0;
-        keptCount = 0;
-        if (keptOffset.length > KEPT_MAX) {
-            keptOffset = new long[0];
-            keptLength = new int[0];
+        savedArgumentCount = 0;
+        if (savedArgumentOffsets.length > RETAINED_CAPACITY_MAX) {
+            savedArgumentOffsets = new long[0];
+            savedArgumentLengths = new int[0];
         }
     }
 
-    /// Like [#forget()], and also forgets an error. For a reader that continues with other data.
+    /// Like [#forgetIncompleteRequest()], and also forgets an error. For a reader that continues with other data.
     public void reset() {
-        forget();
+        forgetIncompleteRequest();
         error = null;
     }
 
     /// Heap memory that is held for a request with many arguments until it has run; 0 for other requests.
     public long heldBytes() {
-        return keptLength.length <= KEPT_MAX ? 0 : HELD_BYTES_PER_ARGUMENT * keptLength.length;
+        return savedArgumentLengths.length <= RETAINED_CAPACITY_MAX
+                ? 0
+                : HELD_BYTES_PER_ARGUMENT * savedArgumentLengths.length;
     }
 
     /// How many arguments of the incomplete request have been parsed.
-    public int knownArguments() {
-        return keptCount;
+    public int parsedArgumentCount() {
+        return savedArgumentCount;
     }
 
     /// How many bytes of the incomplete request have been parsed, or belong to an argument whose length is known.
     public long knownBytes() {
-        return resumeOffset + Math.max(0, pendingLength);
+        return resumeOffset + Math.max(0, pendingArgumentBytes);
     }
 
     /// The declared length of the argument within which the data has ended; negative if there is none.
     public int incompleteArgumentBytes() {
-        return pendingLength;
+        return pendingArgumentBytes;
     }
 
     /// The error message if the client's data is not valid, beginning with `Protocol error: `; null if it is.
@@ -95,16 +97,18 @@ public final class RespReader {
         return error;
     }
 
-    /// Adds the complete requests to `requests`, at most `max` in all.
+    /// Adds the complete requests to `requests`, at most `requestsMax` in all.
     ///
     /// @param from address of the first byte not consumed
     /// @param to address after the last byte received
     /// @return address after the last complete request; `from` if there is none
-    public long read(long from, long to, Requests requests, int max) {
+    public long read(long from, long to, Requests requests, int requestsMax) {
         long at = from;
-        while (at < to && error == null && requests.count() < max) {
-            boolean begun = expected != ARGUMENTS_UNKNOWN;
-            long next = begun || Memory.getByte(at) == '*' ? readArray(at, to, requests) : readLine(at, to, requests);
+        while (at < to && error == null && requests.count() < requestsMax) {
+            boolean begun = expectedArguments != ARGUMENTS_UNKNOWN;
+            long next = begun || Memory.getByte(at) == '*'
+                    ? readArray(at, to, requests)
+                    : readInlineCommand(at, to, requests);
             if (next == at) {
                 break;
             }
@@ -115,112 +119,113 @@ public final class RespReader {
 
     private long readArray(long start, long to, Requests requests) {
         long at = start;
-        if (expected == ARGUMENTS_UNKNOWN) {
-            int count = arrayLength(start, to);
+        if (expectedArguments == ARGUMENTS_UNKNOWN) {
+            int count = readArrayLength(start, to);
             if (count < 0) {
                 return start;
             }
-            at = afterNumber;
+            at = addressAfterNumber;
             if (count == 0) {
                 return at;
             }
-            expected = count;
+            expectedArguments = count;
         } else {
             at = start + resumeOffset;
         }
-        int wanted = expected - keptCount;
-        while (requests.open() < wanted) {
-            int length = pendingLength;
+        int wanted = expectedArguments - savedArgumentCount;
+        while (requests.pendingArgumentCount() < wanted) {
+            int length = pendingArgumentBytes;
             if (length == LENGTH_UNKNOWN) {
-                length = stringLength(at, to, start, requests);
+                length = readBulkLength(at, to, start, requests);
                 if (length < 0) {
-                    pause(start, at, LENGTH_UNKNOWN, requests);
+                    saveIncompleteRequest(start, at, LENGTH_UNKNOWN, requests);
                     return start;
                 }
-                at = afterNumber;
+                at = addressAfterNumber;
             }
             if (to - at < length + 2L) {
-                pause(start, at, length, requests);
+                saveIncompleteRequest(start, at, length, requests);
                 return start;
             }
             if (Memory.getShort(at + length) != CRLF) {
                 fail("expected CRLF after a bulk string");
-                requests.dropOpen();
+                requests.dropPendingArguments();
                 return start;
             }
-            requests.add(at, length);
+            requests.addArgument(at, length);
             at += length + 2L;
-            pendingLength = LENGTH_UNKNOWN;
+            pendingArgumentBytes = LENGTH_UNKNOWN;
         }
-        if (keptCount > 0) {
-            keep(start, requests);
-            for (int i = 0; i < keptCount; i++) {
-                requests.add(start + keptOffset[i], keptLength[i]);
+        if (savedArgumentCount > 0) {
+            saveArguments(start, requests);
+            for (int i = 0; i < savedArgumentCount; i++) {
+                requests.addArgument(start + savedArgumentOffsets[i], savedArgumentLengths[i]);
             }
         }
         requests.close(start, at, false);
-        forget();
+        forgetIncompleteRequest();
         return at;
     }
 
     /// Stores the state of an incomplete request, so that the next read continues at the same position.
-    private void pause(long start, long at, int length, Requests requests) {
+    private void saveIncompleteRequest(long start, long at, int length, Requests requests) {
         if (error != null) {
-            requests.dropOpen();
+            requests.dropPendingArguments();
             return;
         }
         resumeOffset = at - start;
-        pendingLength = length;
-        keep(start, requests);
+        pendingArgumentBytes = length;
+        saveArguments(start, requests);
     }
 
     /// Stores the arguments of the incomplete request after those of earlier reads. Each is copied once, however often
     /// the request is interrupted.
-    private void keep(long start, Requests requests) {
-        int open = requests.open();
-        int count = keptCount + open;
-        if (keptOffset.length < count) {
+    private void saveArguments(long start, Requests requests) {
+        int open = requests.pendingArgumentCount();
+        int count = savedArgumentCount + open;
+        if (savedArgumentOffsets.length < count) {
             int capacity = Math.max(16, count * 2);
-            keptOffset = Arrays.copyOf(keptOffset, capacity);
-            keptLength = Arrays.copyOf(keptLength, capacity);
+            savedArgumentOffsets = Arrays.copyOf(savedArgumentOffsets, capacity);
+            savedArgumentLengths = Arrays.copyOf(savedArgumentLengths, capacity);
         }
         for (int i = 0; i < open; i++) {
-            keptOffset[keptCount + i] = requests.openAddress(i) - start;
-            keptLength[keptCount + i] = requests.openLength(i);
+            savedArgumentOffsets[savedArgumentCount + i] = requests.pendingArgumentAddress(i) - start;
+            savedArgumentLengths[savedArgumentCount + i] = requests.pendingArgumentLength(i);
         }
-        keptCount = count;
-        requests.dropOpen();
+        savedArgumentCount = count;
+        requests.dropPendingArguments();
     }
 
     /// Reads the count after `*`; a negative one means an empty request, as in Redis.
-    private int arrayLength(long at, long to) {
-        long count = number(at + 1, to, "invalid multibulk length");
+    private int readArrayLength(long at, long to) {
+        long count = readNumber(at + 1, to, "invalid multibulk length");
         if (count == INCOMPLETE || count == FAILED) {
             return (int) count;
         }
-        if (count > limits.arguments()) {
-            return fail(limits.authenticated() ? "invalid multibulk length" : "unauthenticated multibulk length");
+        if (count > limits.argumentsMax()) {
+            return fail(limits.isAuthenticated() ? "invalid multibulk length" : "unauthenticated multibulk length");
         }
         return (int) Math.max(0, count);
     }
 
     /// Reads the length after `$`.
-    private int stringLength(long at, long to, long start, Requests requests) {
+    private int readBulkLength(long at, long to, long start, Requests requests) {
         if (at == to) {
             return INCOMPLETE;
         }
         if (Memory.getByte(at) != '$') {
             return fail("expected '$', got '" + printable(Memory.getByte(at)) + "'");
         }
-        long length = number(at + 1, to, "invalid bulk length");
+        long length = readNumber(at + 1, to, "invalid bulk length");
         if (length == INCOMPLETE || length == FAILED) {
             return (int) length;
         }
         if (length < 0) {
             return fail("invalid bulk length");
         }
-        if (length > limits.argumentBytes() && !(length <= PAYLOAD_BYTES_MAX && isRestore(start, requests))) {
-            return fail(limits.authenticated() ? "invalid bulk length" : "unauthenticated bulk length");
+        if (length > limits.argumentBytesMax()
+                && !(length <= RESTORE_PAYLOAD_BYTES_MAX && isRestore(start, requests))) {
+            return fail(limits.isAuthenticated() ? "invalid bulk length" : "unauthenticated bulk length");
         }
         return (int) length;
     }
@@ -228,11 +233,11 @@ public final class RespReader {
     /// Whether the incomplete request is a RESTORE. Its payload needs a higher limit, because it is larger than the
     /// value that it encodes, and the value itself may reach the limit for arguments.
     private boolean isRestore(long start, Requests requests) {
-        if (!limits.authenticated() || keptCount + requests.open() == 0) {
+        if (!limits.isAuthenticated() || savedArgumentCount + requests.pendingArgumentCount() == 0) {
             return false;
         }
-        long name = keptCount > 0 ? start + keptOffset[0] : requests.openAddress(0);
-        int length = keptCount > 0 ? keptLength[0] : requests.openLength(0);
+        long name = savedArgumentCount > 0 ? start + savedArgumentOffsets[0] : requests.pendingArgumentAddress(0);
+        int length = savedArgumentCount > 0 ? savedArgumentLengths[0] : requests.pendingArgumentLength(0);
         var word = new Slice().point(name, length);
         return word.is("RESTORE") || word.is("RESTORE-ASKING");
     }
@@ -246,18 +251,18 @@ public final class RespReader {
     ///
     /// As in Redis, the integer has no leading zero (util.c, string2ll) and is no larger than an int. So the line
     /// is short, and reading an incomplete line again is cheap.
-    private long number(long from, long to, String malformed) {
+    private long readNumber(long from, long to, String errorIfMalformed) {
         if (to - from >= Integer.BYTES) {
             // Most numbers have one or two digits.
             int word = Memory.getInt(from);
             int first = (word & 0xff) - '0';
             int second = (word >>> 8 & 0xff) - '0';
             if (first >= 0 && first <= 9 && (word >>> 8 & 0xffff) == CRLF) {
-                afterNumber = from + 3;
+                addressAfterNumber = from + 3;
                 return first;
             }
             if (first > 0 && first <= 9 && second >= 0 && second <= 9 && word >>> 16 == CRLF) {
-                afterNumber = from + 4;
+                addressAfterNumber = from + 4;
                 return 10L * first + second;
             }
         }
@@ -276,11 +281,11 @@ public final class RespReader {
             boolean isNegativeZero = negative && digit == 0 && at == firstDigit;
             boolean hasLeadingZero = value == 0 && at > firstDigit;
             if (isNegativeZero || hasLeadingZero) {
-                return fail(malformed);
+                return fail(errorIfMalformed);
             }
             value = value * 10 + digit;
             if (value > Integer.MAX_VALUE) {
-                return fail(malformed);
+                return fail(errorIfMalformed);
             }
             at++;
         }
@@ -289,12 +294,12 @@ public final class RespReader {
         }
         boolean empty = at == firstDigit;
         if (empty || Memory.getByte(at) != '\r' || (to - at > 1 && Memory.getByte(at + 1) != '\n')) {
-            return fail(malformed);
+            return fail(errorIfMalformed);
         }
         if (to - at < 2) {
             return INCOMPLETE;
         }
-        afterNumber = at + 2;
+        addressAfterNumber = at + 2;
         return negative ? -1 : value;
     }
 
@@ -304,14 +309,14 @@ public final class RespReader {
     }
 
     /// Reads an inline command and splits it into arguments. These are copies, because unquoting changes them and the
-    /// line may be read again (see [#forget()]).
-    private long readLine(long start, long to, Requests requests) {
+    /// line may be read again (see [#forgetIncompleteRequest()]).
+    private long readInlineCommand(long start, long to, Requests requests) {
         long newline = start + resumeOffset;
         while (newline < to && Memory.getByte(newline) != '\n') {
             newline++;
         }
         // As in Redis, the read that completes a line may take it above the limit.
-        if (newline - start > (newline == to ? 1L : 2L) * limits.inlineBytes()) {
+        if (newline - start > (newline == to ? 1L : 2L) * limits.inlineBytesMax()) {
             fail("too big inline request");
             return start;
         }
@@ -320,23 +325,23 @@ public final class RespReader {
             return start;
         }
         long end = newline > start && Memory.getByte(newline - 1) == '\r' ? newline - 1 : newline;
-        long copy = requests.room(end - start);
+        long copy = requests.reserveInlineCopy(end - start);
         if (copy == 0) {
             resumeOffset = newline - start;
             return start;
         }
         resumeOffset = 0;
         if (!InlineArguments.split(start, end, copy, requests)) {
-            requests.dropOpen();
+            requests.dropPendingArguments();
             fail("unbalanced quotes in request");
             return start;
         }
-        if (requests.open() > limits.arguments()) {
-            requests.dropOpen();
+        if (requests.pendingArgumentCount() > limits.argumentsMax()) {
+            requests.dropPendingArguments();
             fail("unauthenticated multibulk length");
             return start;
         }
-        if (requests.open() > 0) {
+        if (requests.pendingArgumentCount() > 0) {
             requests.close(start, newline + 1, true);
         }
         return newline + 1;

@@ -19,23 +19,23 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Types that RESP2 does not have are written as similar ones, as in Redis: a map as a flat array, a set as an array, a
 /// boolean as 1 or 0, a real number and a verbatim string as bulk strings. One object per connection, used by its event
-/// loop alone. [#take()] passes the buffer to the caller; until then, [#size()] returns its size and [#truncate(int)]
-/// removes bytes. Every write throws [BufferTooLongException], before it writes, if the buffer would become longer than
-/// 2 GiB.
+/// loop alone. [#takeBuffer()] passes the buffer to the caller; until then, [#size()] returns its size and
+/// [#truncate(int)] removes bytes. Every write throws [BufferTooLongException], before it writes, if the buffer would
+/// become longer than 2 GiB.
 public final class RespWriter {
     /// The capacity of the first buffer.
     public static final int INITIAL_BYTES = 4 * 1024;
 
     /// The most bytes of a header. A long, so that sums with it do not overflow an int.
-    private static final long HEADER_MAX = 1 + Numbers.LONG_LENGTH_MAX + 2;
+    private static final long HEADER_BYTES_MAX = 1 + Numbers.LONG_LENGTH_MAX + 2;
 
     private static final short CRLF = 0x0a0d;
-    private static final int OK_BEGIN = 0x0d4b4f2b;
+    private static final int OK_FIRST_FOUR_BYTES = 0x0d4b4f2b;
 
     /// A writer that is reused keeps a buffer of at most this size. Each thread has about ten, which may grow into
     /// the margin of the [MemoryCeiling].
     private static final int KEPT_BYTES_MAX = MemoryCeiling.LIMIT_BYTES > 0 ? 128 << 10 : 1 << 20;
-    private static final int SHRUNK_BYTES_MIN = 16 * 1024;
+    private static final int SHRINK_THRESHOLD_BYTES = 16 * 1024;
 
     /// The [GrowthCheck] is not called until the buffer grows beyond this size.
     private static final int UNCHECKED_BYTES_MAX = 1024 * 1024;
@@ -59,9 +59,9 @@ public final class RespWriter {
     private final ByteBufAllocator allocator;
     private @Nullable GrowthCheck growthCheck;
     private @Nullable ByteBuf buffer;
-    private long base;
-    private long at;
-    private long limit;
+    private long baseAddress;
+    private long writeAddress;
+    private long limitAddress;
     private int protocol = 2;
 
     public RespWriter(ByteBufAllocator allocator) {
@@ -70,14 +70,14 @@ public final class RespWriter {
 
     /// Gives the writer its next buffer, so that it need not allocate one. It must have none: [#capacity()] is 0.
     ///
-    /// @param empty a direct buffer, which the writer owns from now on
-    public void begin(ByteBuf empty) {
+    /// @param emptyBuffer a direct buffer, which the writer owns from now on
+    public void begin(ByteBuf emptyBuffer) {
         assert buffer == null : "the writer has a buffer already";
-        use(empty, 0);
+        setBuffer(emptyBuffer, 0);
     }
 
     /// Sets a check that runs before the buffer becomes large.
-    public void checkGrowth(GrowthCheck check) {
+    public void setGrowthCheck(GrowthCheck check) {
         growthCheck = check;
     }
 
@@ -86,13 +86,13 @@ public final class RespWriter {
         return protocol;
     }
 
-    public void protocol(int version) {
+    public void setProtocol(int version) {
         protocol = version;
     }
 
-    /// Bytes written since the last [#take()].
+    /// Bytes written since the last [#takeBuffer()].
     public int size() {
-        return (int) (at - base);
+        return (int) (writeAddress - baseAddress);
     }
 
     /// Size of the current buffer in bytes. From any thread; may be slightly out of date.
@@ -103,40 +103,40 @@ public final class RespWriter {
 
     /// Allocates memory for this many further bytes, so that writing them cannot fail.
     public void reserve(long bytes) {
-        ensure(bytes);
+        ensureWritable(bytes);
     }
 
-    /// Address of the bytes that were written since the last [#take()]; valid until the next write.
+    /// Address of the bytes that were written since the last [#takeBuffer()]; valid until the next write.
     public long address() {
-        return base;
+        return baseAddress;
     }
 
-    /// The bytes that were written since the last [#take()], without a copy; valid until the next write.
-    InputStream written() {
+    /// The bytes that were written since the last [#takeBuffer()], without a copy; valid until the next write.
+    InputStream asInputStream() {
         return buffer == null ? InputStream.nullInputStream() : new ByteBufInputStream(buffer.slice(0, size()));
     }
 
-    /// Removes everything after the first `size` bytes. Does nothing if there are fewer, as after [#take()].
+    /// Removes everything after the first `size` bytes. Does nothing if there are fewer, as after [#takeBuffer()].
     public void truncate(int size) {
-        at = base + Math.clamp(size, 0, size());
+        writeAddress = baseAddress + Math.clamp(size, 0, size());
     }
 
     /// Removes everything, and frees a large buffer. For writers that are reused.
     public void clear() {
         truncate(0);
-        if (limit - base > KEPT_BYTES_MAX) {
+        if (limitAddress - baseAddress > KEPT_BYTES_MAX) {
             release();
         }
     }
 
     /// Moves the bytes to a smaller buffer if they fill little of a large one, as after [#truncate(int)].
     public void shrink() {
-        if (capacity() > SHRUNK_BYTES_MIN && size() < capacity() / 4) {
-            var large = take();
+        if (capacity() > SHRINK_THRESHOLD_BYTES && size() < capacity() / 4) {
+            var large = takeBuffer();
             if (large != null) {
                 int size = large.writerIndex();
-                use(GrowingBuffers.allocate(allocator, Math.max(INITIAL_BYTES, size)), size);
-                Memory.copy(large.memoryAddress(), base, size);
+                setBuffer(GrowingBuffers.allocate(allocator, Math.max(INITIAL_BYTES, size)), size);
+                Memory.copy(large.memoryAddress(), baseAddress, size);
                 large.release();
             }
         }
@@ -144,23 +144,23 @@ public final class RespWriter {
 
     /// Removes everything, and frees the buffer. The writer can be used again.
     public void release() {
-        var taken = take();
+        var taken = takeBuffer();
         if (taken != null) {
             taken.release();
         }
     }
 
     /// Returns the written bytes, which the caller must release; null if there are none.
-    public @Nullable ByteBuf take() {
+    public @Nullable ByteBuf takeBuffer() {
         var taken = buffer;
         if (taken == null) {
             return null;
         }
         int size = size();
         buffer = null;
-        base = 0;
-        at = 0;
-        limit = 0;
+        baseAddress = 0;
+        writeAddress = 0;
+        limitAddress = 0;
         if (size == 0) {
             taken.release();
             return null;
@@ -170,24 +170,24 @@ public final class RespWriter {
 
     /// `+OK`.
     public void ok() {
-        ensure(5);
-        Memory.putInt(at, OK_BEGIN);
-        Memory.putByte(at + 4, (byte) '\n');
-        at += 5;
+        ensureWritable(5);
+        Memory.putInt(writeAddress, OK_FIRST_FOUR_BYTES);
+        Memory.putByte(writeAddress + 4, (byte) '\n');
+        writeAddress += 5;
     }
 
     /// A simple string.
     ///
     /// @param text ASCII without line breaks
     public void simple(String text) {
-        line('+', text);
+        writeLine('+', text);
     }
 
     /// A simple string from its bytes.
     ///
     /// @param text without line breaks
     public void simple(byte[] text) {
-        line('+', text);
+        writeLine('+', text);
     }
 
     /// Writes an error.
@@ -195,7 +195,7 @@ public final class RespWriter {
     /// @param text the message, beginning with an error code, as in `ERR syntax error`; line breaks are replaced by
     ///     blanks
     public void error(String text) {
-        line(
+        writeLine(
                 '-',
                 text.indexOf('\r') < 0 && text.indexOf('\n') < 0
                         ? text
@@ -206,11 +206,11 @@ public final class RespWriter {
     ///
     /// @param text see [#error(String)]; without line breaks
     public void error(byte[] text) {
-        line('-', text);
+        writeLine('-', text);
     }
 
     public void integer(long value) {
-        header(':', value);
+        writeHeader(':', value);
     }
 
     public void bulk(Slice value) {
@@ -218,34 +218,34 @@ public final class RespWriter {
     }
 
     public void bulk(long address, int length) {
-        long bytes = HEADER_MAX + length + 2;
-        if (limit - at < bytes) {
-            if (discards(bytes)) {
+        long bytes = HEADER_BYTES_MAX + length + 2;
+        if (limitAddress - writeAddress < bytes) {
+            if (shouldDiscard(bytes)) {
                 return;
             }
             grow(bytes);
         }
-        unsafeHeader('$', length);
-        Memory.copy(address, at, length);
-        at += length;
-        Memory.putShort(at, CRLF);
-        at += 2;
+        writeHeaderUnchecked('$', length);
+        Memory.copy(address, writeAddress, length);
+        writeAddress += length;
+        Memory.putShort(writeAddress, CRLF);
+        writeAddress += 2;
     }
 
     public void bulk(byte[] value) {
-        ensure(HEADER_MAX + value.length + 2);
-        unsafeHeader('$', value.length);
-        raw(value);
-        crlf();
+        ensureWritable(HEADER_BYTES_MAX + value.length + 2);
+        writeHeaderUnchecked('$', value.length);
+        writeBytesUnchecked(value);
+        writeCrlfUnchecked();
     }
 
     /// Writes the remaining bytes, and leaves the position of the buffer as it is.
     public void bulk(ByteBuffer value) {
-        ensure(HEADER_MAX + value.remaining() + 2);
-        unsafeHeader('$', value.remaining());
-        Memory.copy(value, at);
-        at += value.remaining();
-        crlf();
+        ensureWritable(HEADER_BYTES_MAX + value.remaining() + 2);
+        writeHeaderUnchecked('$', value.remaining());
+        Memory.copy(value, writeAddress);
+        writeAddress += value.remaining();
+        writeCrlfUnchecked();
     }
 
     public void bulk(String value) {
@@ -254,104 +254,104 @@ public final class RespWriter {
 
     /// A whole number as a bulk string.
     public void bulk(long value) {
-        ensure(HEADER_MAX + HEADER_MAX);
-        unsafeHeader('$', Numbers.lengthOf(value));
-        at += Numbers.write(at, value);
-        crlf();
+        ensureWritable(HEADER_BYTES_MAX + HEADER_BYTES_MAX);
+        writeHeaderUnchecked('$', Numbers.lengthOf(value));
+        writeAddress += Numbers.write(writeAddress, value);
+        writeCrlfUnchecked();
     }
 
     public void nil() {
         if (protocol >= 3) {
-            raw3('_');
+            writeTypeOnly('_');
         } else {
-            header('$', -1);
+            writeHeader('$', -1);
         }
     }
 
     /// Nil, for commands whose RESP2 clients expect an array.
     public void nilArray() {
         if (protocol >= 3) {
-            raw3('_');
+            writeTypeOnly('_');
         } else {
-            header('*', -1);
+            writeHeader('*', -1);
         }
     }
 
     /// Begins an array of `count` elements.
     public void array(int count) {
-        header('*', count);
+        writeHeader('*', count);
     }
 
     /// Begins a map of `count` pairs.
     public void map(int count) {
         if (protocol >= 3) {
-            header('%', count);
+            writeHeader('%', count);
         } else {
-            header('*', 2L * count);
+            writeHeader('*', 2L * count);
         }
     }
 
     /// Begins a set of `count` elements.
     public void set(int count) {
-        header(protocol >= 3 ? '~' : '*', count);
+        writeHeader(protocol >= 3 ? '~' : '*', count);
     }
 
     /// Begins an out-of-band message of `count` elements.
     public void push(int count) {
-        header(protocol >= 3 ? '>' : '*', count);
+        writeHeader(protocol >= 3 ? '>' : '*', count);
     }
 
     /// Inserts the header of an array before its elements, which have already been written. `mark` is the value that
     /// [#size()] had before the first element.
-    public void arrayFrom(int mark, int count) {
-        headerFrom('*', mark, count);
+    public void insertArrayHeader(int mark, int count) {
+        insertHeader('*', mark, count);
     }
 
-    /// Like [#arrayFrom(int, int)], for a set.
-    public void setFrom(int mark, int count) {
-        headerFrom(protocol >= 3 ? '~' : '*', mark, count);
+    /// Like [#insertArrayHeader(int, int)], for a set.
+    public void insertSetHeader(int mark, int count) {
+        insertHeader(protocol >= 3 ? '~' : '*', mark, count);
     }
 
-    /// Like [#arrayFrom(int, int)], for a map of `count` pairs.
-    public void mapFrom(int mark, int count) {
-        headerFrom(protocol >= 3 ? '%' : '*', mark, protocol >= 3 ? count : 2L * count);
+    /// Like [#insertArrayHeader(int, int)], for a map of `count` pairs.
+    public void insertMapHeader(int mark, int count) {
+        insertHeader(protocol >= 3 ? '%' : '*', mark, protocol >= 3 ? count : 2L * count);
     }
 
     /// Inserts a bulk string at position `mark`, an earlier value of [#size()], before everything that was written
     /// since.
     public void insertBulk(int mark, Slice value) {
         long bytes = 1L + Numbers.lengthOf(value.length()) + 2 + value.length() + 2;
-        ensure(bytes);
+        ensureWritable(bytes);
         int bytesAfterMark = Math.max(0, size() - mark); // the growth check may have removed bytes
-        long from = at - bytesAfterMark;
+        long from = writeAddress - bytesAfterMark;
         Memory.move(from, from + bytes, bytesAfterMark);
-        at = from;
-        unsafeHeader('$', value.length());
-        Memory.copy(value.address(), at, value.length());
-        at += value.length();
-        crlf();
-        at += bytesAfterMark;
+        writeAddress = from;
+        writeHeaderUnchecked('$', value.length());
+        Memory.copy(value.address(), writeAddress, value.length());
+        writeAddress += value.length();
+        writeCrlfUnchecked();
+        writeAddress += bytesAfterMark;
     }
 
-    private void headerFrom(char type, int mark, long count) {
+    private void insertHeader(char type, int mark, long count) {
         int digits = Numbers.lengthOf(count);
-        int header = digits + 3;
-        ensure(header);
-        int elements = Math.max(0, size() - mark); // the growth check may have removed bytes
-        long from = at - elements;
-        Memory.move(from, from + header, elements);
-        at = from;
-        unsafeHeader(type, count);
-        at += elements;
+        int headerBytes = digits + 3;
+        ensureWritable(headerBytes);
+        int elementBytes = Math.max(0, size() - mark); // the growth check may have removed bytes
+        long from = writeAddress - elementBytes;
+        Memory.move(from, from + headerBytes, elementBytes);
+        writeAddress = from;
+        writeHeaderUnchecked(type, count);
+        writeAddress += elementBytes;
     }
 
     public void bool(boolean value) {
         if (protocol >= 3) {
-            ensure(4);
-            Memory.putByte(at, (byte) '#');
-            Memory.putByte(at + 1, (byte) (value ? 't' : 'f'));
-            at += 2;
-            crlf();
+            ensureWritable(4);
+            Memory.putByte(writeAddress, (byte) '#');
+            Memory.putByte(writeAddress + 1, (byte) (value ? 't' : 'f'));
+            writeAddress += 2;
+            writeCrlfUnchecked();
         } else {
             integer(value ? 1 : 0);
         }
@@ -363,30 +363,30 @@ public final class RespWriter {
             bulk(value);
             return;
         }
-        ensure(1 + Doubles.LENGTH_MAX + 2);
-        Memory.putByte(at++, (byte) ',');
-        at += Doubles.write(at, value);
-        Memory.putShort(at, CRLF);
-        at += 2;
+        ensureWritable(1 + Doubles.LENGTH_MAX + 2);
+        Memory.putByte(writeAddress++, (byte) ',');
+        writeAddress += Doubles.write(writeAddress, value);
+        Memory.putShort(writeAddress, CRLF);
+        writeAddress += 2;
     }
 
     /// A real number as a string, also in RESP3.
     public void bulk(double value) {
-        ensure(HEADER_MAX + Doubles.LENGTH_MAX + 2);
+        ensureWritable(HEADER_BYTES_MAX + Doubles.LENGTH_MAX + 2);
         // The header has 4 bytes if the text is shorter than 10 bytes, otherwise 5.
-        long text = at + 5;
+        long text = writeAddress + 5;
         int length = Doubles.write(text, value);
-        unsafeHeader('$', length);
-        Memory.move(text, at, length);
-        at += length;
-        Memory.putShort(at, CRLF);
-        at += 2;
+        writeHeaderUnchecked('$', length);
+        Memory.move(text, writeAddress, length);
+        writeAddress += length;
+        Memory.putShort(writeAddress, CRLF);
+        writeAddress += 2;
     }
 
     /// A real number, given as text.
     public void real(String text) {
         if (protocol >= 3) {
-            line(',', text);
+            writeLine(',', text);
         } else {
             bulk(text);
         }
@@ -398,16 +398,16 @@ public final class RespWriter {
             bulk(text);
             return;
         }
-        ensure(text.length() + 3L);
-        Memory.putByte(at++, (byte) ',');
+        ensureWritable(text.length() + 3L);
+        Memory.putByte(writeAddress++, (byte) ',');
         raw(text.address(), text.length());
-        crlf();
+        writeCrlfUnchecked();
     }
 
     /// A whole number of any length, given as digits.
     public void bigNumber(String digits) {
         if (protocol >= 3) {
-            line('(', digits);
+            writeLine('(', digits);
         } else {
             bulk(digits);
         }
@@ -418,7 +418,7 @@ public final class RespWriter {
         if (protocol < 3) {
             throw new IllegalStateException("RESP2 has no attributes");
         }
-        header('|', count);
+        writeHeader('|', count);
     }
 
     /// Text that a client can show unchanged.
@@ -434,11 +434,11 @@ public final class RespWriter {
             bulk(text);
             return;
         }
-        ensure(HEADER_MAX + 4 + text.length + 2);
-        unsafeHeader('=', text.length + 4L);
-        raw((format + ':').getBytes(StandardCharsets.ISO_8859_1));
-        raw(text);
-        crlf();
+        ensureWritable(HEADER_BYTES_MAX + 4 + text.length + 2);
+        writeHeaderUnchecked('=', text.length + 4L);
+        writeBytesUnchecked((format + ':').getBytes(StandardCharsets.ISO_8859_1));
+        writeBytesUnchecked(text);
+        writeCrlfUnchecked();
     }
 
     /// Like [#verbatim(String, String)], with the text in another writer.
@@ -447,28 +447,28 @@ public final class RespWriter {
             bulk(text.address(), text.size());
             return;
         }
-        header('=', text.size() + 4L);
-        plain((format + ':').getBytes(StandardCharsets.ISO_8859_1));
+        writeHeader('=', text.size() + 4L);
+        rawBytes((format + ':').getBytes(StandardCharsets.ISO_8859_1));
         raw(text.address(), text.size());
-        ensure(2);
-        crlf();
+        ensureWritable(2);
+        writeCrlfUnchecked();
     }
 
     /// Appends bytes that are already encoded as RESP.
     public void raw(long address, int length) {
-        ensure(length);
-        Memory.copy(address, at, length);
-        at += length;
+        ensureWritable(length);
+        Memory.copy(address, writeAddress, length);
+        writeAddress += length;
     }
 
     /// Appends a buffer that was taken from another writer, and takes ownership of it. If this writer is empty, it uses
     /// that buffer without copying.
     ///
-    /// @param written the result of [#take()]
+    /// @param written the result of [#takeBuffer()]
     public void append(ByteBuf written) {
         if (size() > 0) {
             try {
-                if (!discards(written.writerIndex())) {
+                if (!shouldDiscard(written.writerIndex())) {
                     raw(written.memoryAddress(), written.writerIndex());
                 }
             } finally {
@@ -480,75 +480,75 @@ public final class RespWriter {
             buffer.release();
         }
         buffer = written;
-        base = written.memoryAddress();
-        at = base + written.writerIndex();
-        limit = base + written.capacity();
+        baseAddress = written.memoryAddress();
+        writeAddress = baseAddress + written.writerIndex();
+        limitAddress = baseAddress + written.capacity();
     }
 
     /// Like [#raw(long, int)], from an array.
-    public void plain(byte[] bytes) {
-        ensure(bytes.length);
-        raw(bytes);
+    public void rawBytes(byte[] bytes) {
+        ensureWritable(bytes.length);
+        writeBytesUnchecked(bytes);
     }
 
-    private void line(char type, String text) {
-        line(type, text.getBytes(StandardCharsets.UTF_8));
+    private void writeLine(char type, String text) {
+        writeLine(type, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    private void line(char type, byte[] text) {
-        ensure(text.length + 3L);
-        Memory.putByte(at++, (byte) type);
-        raw(text);
-        crlf();
+    private void writeLine(char type, byte[] text) {
+        ensureWritable(text.length + 3L);
+        Memory.putByte(writeAddress++, (byte) type);
+        writeBytesUnchecked(text);
+        writeCrlfUnchecked();
     }
 
-    private void raw3(char type) {
-        ensure(4);
-        Memory.putByte(at++, (byte) type);
-        crlf();
+    private void writeTypeOnly(char type) {
+        ensureWritable(4);
+        Memory.putByte(writeAddress++, (byte) type);
+        writeCrlfUnchecked();
     }
 
-    private void header(char type, long number) {
-        ensure(HEADER_MAX);
-        unsafeHeader(type, number);
+    private void writeHeader(char type, long number) {
+        ensureWritable(HEADER_BYTES_MAX);
+        writeHeaderUnchecked(type, number);
     }
 
-    private void unsafeHeader(char type, long number) {
+    private void writeHeaderUnchecked(char type, long number) {
         if (number >= 0 && number < 10) {
-            Memory.putInt(at, type | (int) ('0' + number) << 8 | CRLF << 16);
-            at += 4;
+            Memory.putInt(writeAddress, type | (int) ('0' + number) << 8 | CRLF << 16);
+            writeAddress += 4;
             return;
         }
         if (number >= 10 && number < 100) {
             int both = (int) number;
             int tens = '0' + both / 10;
             int ones = '0' + both % 10;
-            Memory.putInt(at, type | (tens << 8) | (ones << 16) | ('\r' << 24));
-            Memory.putByte(at + 4, (byte) '\n');
-            at += 5;
+            Memory.putInt(writeAddress, type | (tens << 8) | (ones << 16) | ('\r' << 24));
+            Memory.putByte(writeAddress + 4, (byte) '\n');
+            writeAddress += 5;
             return;
         }
-        Memory.putByte(at++, (byte) type);
-        at += Numbers.write(at, number);
-        crlf();
+        Memory.putByte(writeAddress++, (byte) type);
+        writeAddress += Numbers.write(writeAddress, number);
+        writeCrlfUnchecked();
     }
 
-    private void raw(byte[] bytes) {
-        Memory.copy(bytes, 0, at, bytes.length);
-        at += bytes.length;
+    private void writeBytesUnchecked(byte[] bytes) {
+        Memory.copy(bytes, 0, writeAddress, bytes.length);
+        writeAddress += bytes.length;
     }
 
-    private void crlf() {
-        Memory.putShort(at, CRLF);
-        at += 2;
+    private void writeCrlfUnchecked() {
+        Memory.putShort(writeAddress, CRLF);
+        writeAddress += 2;
     }
 
-    private boolean discards(long bytes) {
+    private boolean shouldDiscard(long bytes) {
         return bytes > UNCHECKED_BYTES_MAX && growthCheck != null && growthCheck.discards(size() + bytes);
     }
 
-    private void ensure(long bytes) {
-        if (limit - at < bytes) {
+    private void ensureWritable(long bytes) {
+        if (limitAddress - writeAddress < bytes) {
             grow(bytes);
         }
     }
@@ -556,28 +556,28 @@ public final class RespWriter {
     private void grow(long bytes) {
         if (size() + bytes > UNCHECKED_BYTES_MAX && growthCheck != null) {
             growthCheck.grows(size() + bytes);
-            if (limit - at >= bytes) {
+            if (limitAddress - writeAddress >= bytes) {
                 return; // the check has removed bytes
             }
         }
         int size = size();
         BufferTooLongException.throwIfTooLong(size + bytes);
         var old = buffer;
-        use(
+        setBuffer(
                 old == null
                         ? GrowingBuffers.allocate(allocator, (int) Math.max(INITIAL_BYTES, bytes))
                         : GrowingBuffers.makeRoom(old.writerIndex(size), bytes),
                 size);
     }
 
-    private void use(ByteBuf next, int size) {
+    private void setBuffer(ByteBuf next, int size) {
         buffer = next;
         if (!next.hasMemoryAddress()) {
             throw new IllegalStateException(
                     "the allocator gives no direct buffers with an address: allow Netty's Unsafe");
         }
-        base = next.memoryAddress();
-        at = base + size;
-        limit = base + next.capacity();
+        baseAddress = next.memoryAddress();
+        writeAddress = baseAddress + size;
+        limitAddress = baseAddress + next.capacity();
     }
 }

@@ -19,16 +19,16 @@ import java.util.Arrays;
 /// After the mark, the master sends nothing until the replica has acknowledged the file.
 public final class SnapshotTransfer {
     private static final int MARK_BYTES = 40;
-    private static final String MARKED = "$EOF:";
+    private static final String EOF_MARK_PREFIX = "$EOF:";
     private static final int LINE_BYTES_MAX = 1024;
-    private static final int PART_BYTES = 64 << 10;
+    private static final int COPY_BUFFER_BYTES = 64 << 10;
 
     private SnapshotTransfer() {}
 
     /// Reads the next line that is not empty, because a master sends empty lines while it prepares a file.
     ///
     /// @throws IOException if it is too long for a line of a master
-    public static String line(InputStream in) throws IOException {
+    public static String readNonEmptyLine(InputStream in) throws IOException {
         var replies = new ReplyReader(in);
         try {
             String line;
@@ -45,9 +45,9 @@ public final class SnapshotTransfer {
 
     /// Copies the file. Begins with the line that contains its length or its mark.
     public static void copy(InputStream in, OutputStream out) throws IOException {
-        var announced = line(in);
-        if (announced.startsWith(MARKED) && announced.length() == MARKED.length() + MARK_BYTES) {
-            copyToMark(in, announced.substring(MARKED.length()).getBytes(US_ASCII), out);
+        var announced = readNonEmptyLine(in);
+        if (announced.startsWith(EOF_MARK_PREFIX) && announced.length() == EOF_MARK_PREFIX.length() + MARK_BYTES) {
+            copyToMark(in, announced.substring(EOF_MARK_PREFIX.length()).getBytes(US_ASCII), out);
         } else if (announced.matches("\\$[0-9]{1,18}")) {
             copy(in, Long.parseLong(announced.substring(1)), out);
         } else {
@@ -56,7 +56,7 @@ public final class SnapshotTransfer {
     }
 
     private static void copy(InputStream in, long length, OutputStream out) throws IOException {
-        var part = new byte[PART_BYTES];
+        var part = new byte[COPY_BUFFER_BYTES];
         for (long left = length; left > 0; ) {
             int read = in.read(part, 0, (int) Math.min(part.length, left));
             if (read < 0) {
@@ -69,7 +69,7 @@ public final class SnapshotTransfer {
 
     /// Copies the file up to the mark. The last bytes are held back, because they may be the mark.
     private static void copyToMark(InputStream in, byte[] mark, OutputStream out) throws IOException {
-        var part = new byte[MARK_BYTES + PART_BYTES];
+        var part = new byte[MARK_BYTES + COPY_BUFFER_BYTES];
         int held = 0;
         while (held < MARK_BYTES || !Arrays.equals(part, held - MARK_BYTES, held, mark, 0, MARK_BYTES)) {
             if (held > MARK_BYTES) {

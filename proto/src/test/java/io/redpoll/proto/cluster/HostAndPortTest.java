@@ -9,7 +9,7 @@ class HostAndPortTest {
     void onlyTheDisplayedFormOfAnIpv6AddressHasBrackets() {
         var address = new HostAndPort("::1", 7000);
         assertEquals("::1:7000", address.toString());
-        assertEquals("[::1]:7000", address.display());
+        assertEquals("[::1]:7000", address.displayText());
         assertEquals(address, HostAndPort.parse("::1:7000"));
         assertEquals(address, HostAndPort.parseDisplayed("::1:7000"));
         assertEquals(address, HostAndPort.parseDisplayed("[::1]:7000"));

@@ -30,9 +30,9 @@ class SlotPlanTest {
     }
 
     private static String text(SlotPlan plan) {
-        return plan.byShards().entrySet().stream()
+        return plan.slotsBySourceAndTarget().entrySet().stream()
                 .map(entry -> String.join(" > ", entry.getKey()) + ": "
-                        + SlotRanges.text(SlotRanges.ranges(entry.getValue())))
+                        + SlotRanges.format(SlotRanges.fromBitSet(entry.getValue())))
                 .collect(Collectors.joining("; "));
     }
 
@@ -80,7 +80,7 @@ class SlotPlanTest {
     }
 
     @Test
-    void slotsComeFromAllInProportion() {
+    void reshardTakesSlotsFromAllSourcesProportionally() {
         assertEquals(
                 "one > fresh: 5451-5460; two > fresh: 10913-10922; three > fresh: 16374-16383",
                 text(SlotPlan.reshard(List.of(one, two, three), fresh, 30)));
@@ -90,7 +90,8 @@ class SlotPlanTest {
     @Test
     void leavingShardGivesSlotsToAllOthers() {
         assertEquals(
-                "three > two: 13654-16383; three > one: 10923-13653", text(SlotPlan.empty(three, List.of(one, two))));
+                "three > two: 13654-16383; three > one: 10923-13653",
+                text(SlotPlan.drainShard(three, List.of(one, two))));
     }
 
     @Test
@@ -100,6 +101,7 @@ class SlotPlanTest {
                 .addShards(two)
                 .addMoves(SlotMove.newBuilder().setSlot(7).setSource("one").setTarget("two"));
         assertEquals(
-                List.of(new Step(7, one, two)), SlotPlan.unfinished(map.build()).steps());
+                List.of(new Step(7, one, two)),
+                SlotPlan.ofUnfinishedMoves(map.build()).steps());
     }
 }

@@ -28,7 +28,7 @@ class ErrorTextTest {
     }
 
     @Test
-    void exceptionWithoutAReasonIsNamedInWords() {
+    void exceptionWithoutAMessageIsDescribedByItsClassName() {
         assertEquals("/a: no such file", ErrorText.of(new UncheckedIOException(new NoSuchFileException("/a"))));
         assertEquals("unresolved address", ErrorText.of(new UnresolvedAddressException()));
     }

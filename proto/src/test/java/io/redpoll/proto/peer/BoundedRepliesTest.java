@@ -21,7 +21,7 @@ class BoundedRepliesTest {
 
     @Test
     void callerGetsNoLongTextsAndNoUnknownFields() {
-        var reply = BoundedReplies.withShortTexts(MigrationProgress.newBuilder()
+        var reply = BoundedReplies.withTruncatedTexts(MigrationProgress.newBuilder()
                 .setState(MigrationProgress.State.ENDED)
                 .setMessage("why" + "x".repeat(1 << 20))
                 .setUnknownFields(UNKNOWN)
@@ -36,6 +36,6 @@ class BoundedRepliesTest {
     void mapKeepsTheFieldsOfANewerVersion() {
         var map = ClusterMap.newBuilder().setUnknownFields(UNKNOWN).build();
 
-        assertSame(map, BoundedReplies.withShortTexts(map));
+        assertSame(map, BoundedReplies.withTruncatedTexts(map));
     }
 }

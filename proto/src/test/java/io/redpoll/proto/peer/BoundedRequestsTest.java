@@ -23,11 +23,11 @@ class BoundedRequestsTest {
     void largeRequestsThatAServerDoesNotReadAreLimited() throws IOException {
         try (var silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var channel = PeerChannels.anonymous()
-                    .to("127.0.0.1", silent.getLocalPort())
+                    .builderFor("127.0.0.1", silent.getLocalPort())
                     .directExecutor()
                     .build();
             try {
-                var unread = ControlGrpc.newFutureStub(channel).propose(proposal(BoundedRequests.BYTES_MAX));
+                var unread = ControlGrpc.newFutureStub(channel).propose(proposal(BoundedRequests.IN_FLIGHT_BYTES_MAX));
 
                 assertEquals(Status.Code.RESOURCE_EXHAUSTED, failure(channel, MEBIBYTE));
                 assertEquals(Status.Code.DEADLINE_EXCEEDED, failure(channel, 0));

@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 class ClosedStreamsTest {
     private static final int CALLS_THAT_FIT = 100;
 
-    private final PeerMemory.Usage usage = new PeerMemory(CALLS_THAT_FIT * PeerMemory.CALL_BYTES).open(true, () -> {});
+    private final PeerMemory.Usage usage =
+            new PeerMemory(CALLS_THAT_FIT * PeerMemory.CALL_BYTES).openUsage(true, () -> {});
     private final Http2ConnectionHandler http2 = new Http2ConnectionHandlerBuilder()
             .frameListener(new Http2FrameAdapter())
             .build();

@@ -52,7 +52,7 @@ class HostResolverTest {
     @ParameterizedTest
     @ValueSource(ints = {-1, 65_536})
     void invalidPortIsJustUnreachable(int port) {
-        var channel = PeerChannels.anonymous().to("127.0.0.1", port).build();
+        var channel = PeerChannels.anonymous().builderFor("127.0.0.1", port).build();
         try {
             Await.until("it has failed", () -> channel.getState(true) == ConnectivityState.TRANSIENT_FAILURE);
         } finally {
@@ -61,8 +61,10 @@ class HostResolverTest {
     }
 
     private ManagedChannel connect(String host) {
-        var channel =
-                PeerChannels.anonymous().resolvingWith(_ -> lookups).to(host, 1).build();
+        var channel = PeerChannels.anonymous()
+                .withHostLookups(_ -> lookups)
+                .builderFor(host, 1)
+                .build();
         channel.getState(true);
         return channel;
     }
@@ -71,7 +73,7 @@ class HostResolverTest {
     @ValueSource(
             strings = {"no_such.invalid", "", "#", "/", "a#b.invalid", "a/b?c.invalid", "a@b.invalid", "_%.invalid"})
     void aHostThatIsNotValidInAUriIsJustUnknown(String host) {
-        var channel = PeerChannels.anonymous().to(host, 1).build();
+        var channel = PeerChannels.anonymous().builderFor(host, 1).build();
         try {
             Await.until("the name is not found", () -> channel.getState(true) == ConnectivityState.TRANSIENT_FAILURE);
             assertEquals("peer", channel.authority());

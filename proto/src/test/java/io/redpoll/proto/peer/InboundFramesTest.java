@@ -38,9 +38,9 @@ class InboundFramesTest {
     private int queuedTasksMax;
 
     @Test
-    void theTasksForAServersFramesRunBeforeMuchMoreIsRead() {
-        var usage = new PeerMemory(512 << 10).open(true, () -> {});
-        var channel = new EmbeddedChannel(InboundFrames.fromServer(usage, true), new TaskForEachFrame());
+    void readingYieldsToTasksAfterAFewServerFrames() {
+        var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
+        var channel = new EmbeddedChannel(InboundFrames.forOutgoingConnection(usage, true), new TaskForEachFrame());
         var received = Unpooled.buffer();
         for (int i = 0; i < 1_000; i++) {
             received.writeMedium(1).writeByte(DATA).writeByte(0).writeInt(1).writeByte('x');
@@ -49,7 +49,7 @@ class InboundFramesTest {
         receive(channel, received);
 
         assertEquals(1_000, frames);
-        assertEquals(InboundFrames.FRAMES_AT_ONCE_MAX, queuedTasksMax);
+        assertEquals(InboundFrames.FRAMES_PER_TURN_MAX, queuedTasksMax);
         assertTrue(channel.config().isAutoRead());
         channel.finishAndReleaseAll();
         usage.close();
@@ -58,8 +58,8 @@ class InboundFramesTest {
     /// A sentinel's health checks are such timers.
     @Test
     void timerDoesNotWaitForAFloodOfFrames() throws Exception {
-        var usage = new PeerMemory(512 << 10).open(true, () -> {});
-        var channel = new EmbeddedChannel(InboundFrames.fromServer(usage, true), new TaskForEachFrame());
+        var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
+        var channel = new EmbeddedChannel(InboundFrames.forOutgoingConnection(usage, true), new TaskForEachFrame());
         var received = Unpooled.buffer();
         for (int i = 0; i < 1_000; i++) {
             received.writeBytes(frame(DATA, 0, 1, new byte[0]));
@@ -68,16 +68,16 @@ class InboundFramesTest {
 
         receive(channel, received);
 
-        assertEquals(InboundFrames.FRAMES_AT_ONCE_MAX, framesAtTimer.get());
+        assertEquals(InboundFrames.FRAMES_PER_TURN_MAX, framesAtTimer.get());
         channel.finishAndReleaseAll();
         usage.close();
     }
 
     @Test
     void aQuietConnectionNeverStopsReading() {
-        var usage = new PeerMemory(512 << 10).open(true, () -> {});
-        var channel = new EmbeddedChannel(InboundFrames.fromServer(usage, true));
-        for (int i = 0; i < 2 * InboundFrames.FRAMES_AT_ONCE_MAX; i++) {
+        var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
+        var channel = new EmbeddedChannel(InboundFrames.forOutgoingConnection(usage, true));
+        for (int i = 0; i < 2 * InboundFrames.FRAMES_PER_TURN_MAX; i++) {
             var frame = Unpooled.buffer()
                     .writeMedium(1)
                     .writeByte(DATA)
@@ -94,8 +94,8 @@ class InboundFramesTest {
     }
 
     @Test
-    void theTasksForNewCallsRunBeforeManyMoreBegin() {
-        var usage = new PeerMemory(512 << 10).open(true, () -> {});
+    void readingYieldsToTasksAfterAFewNewCalls() {
+        var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
         var channel = new EmbeddedChannel(new InboundFrames(usage), new TaskForEachFrame());
         channel.writeInbound(Unpooled.copiedBuffer(PREFACE, US_ASCII));
         var received = Unpooled.buffer();
@@ -106,7 +106,7 @@ class InboundFramesTest {
         receive(channel, received);
 
         assertEquals(1 + 50, frames);
-        assertEquals(InboundFrames.CALLS_AT_ONCE_MAX, queuedTasksMax);
+        assertEquals(InboundFrames.CALLS_PER_TURN_MAX, queuedTasksMax);
         channel.finishAndReleaseAll();
         usage.close();
     }
@@ -114,7 +114,7 @@ class InboundFramesTest {
     /// The handshake never ends, so no write does.
     @Test
     void writesThatTlsHoldsAreCharged() throws NoSuchAlgorithmException {
-        var usage = new PeerMemory(512 << 10).open(true, () -> {});
+        var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
         var engine = SSLContext.getDefault().createSSLEngine();
         engine.setUseClientMode(false);
         var channel = new EmbeddedChannel(new SslHandler(engine), new InboundFrames(usage));
@@ -130,24 +130,24 @@ class InboundFramesTest {
     }
 
     @Test
-    void floodOfAClientsEmptyFramesIsReadInTurns() {
-        var usage = new PeerMemory(8 << 20).open(true, () -> {});
+    void floodOfEmptyClientFramesIsReadInBatches() {
+        var usage = new PeerMemory(8 << 20).openUsage(true, () -> {});
         var channel = new EmbeddedChannel(new InboundFrames(usage), new TaskForEachFrame());
         var received = Unpooled.buffer().writeBytes(PREFACE.getBytes(US_ASCII));
-        for (int i = 0; i < 5 * InboundFrames.CLIENT_FRAMES_AT_ONCE_MAX; i++) {
+        for (int i = 0; i < 5 * InboundFrames.CLIENT_FRAMES_PER_TURN_MAX; i++) {
             received.writeBytes(frame(DATA, 0, 1, new byte[0]));
         }
 
         receive(channel, received);
 
-        assertEquals(InboundFrames.CLIENT_FRAMES_AT_ONCE_MAX, queuedTasksMax);
+        assertEquals(InboundFrames.CLIENT_FRAMES_PER_TURN_MAX, queuedTasksMax);
         channel.finishAndReleaseAll();
         usage.close();
     }
 
     @Test
     void repliesToFramesAreChargedBeforeTheTurnEnds() {
-        var usage = new PeerMemory(512 << 10).open(true, () -> {});
+        var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
         var replying = new SimpleChannelInboundHandler<ByteBuf>() {
             @Override
             protected void channelRead0(ChannelHandlerContext context, ByteBuf frame) {
@@ -155,7 +155,7 @@ class InboundFramesTest {
                 context.write(Unpooled.wrappedBuffer(new byte[13]));
             }
         };
-        var channel = new EmbeddedChannel(InboundFrames.fromServer(usage, false), replying);
+        var channel = new EmbeddedChannel(InboundFrames.forOutgoingConnection(usage, false), replying);
         var received = Unpooled.buffer();
         for (int i = 0; i < 10_000; i++) {
             received.writeBytes(frame(DATA, 0, 1, new byte[1]));
@@ -169,9 +169,9 @@ class InboundFramesTest {
     }
 
     @Test
-    void largeFramesDoNotAdmitARunThatGrpcWouldCopy() {
-        var usage = new PeerMemory(8 << 20).open(true, () -> {});
-        var channel = new EmbeddedChannel(InboundFrames.fromServer(usage, false));
+    void largeFramesDoNotRaiseTheLimitOnSmallFrames() {
+        var usage = new PeerMemory(8 << 20).openUsage(true, () -> {});
+        var channel = new EmbeddedChannel(InboundFrames.forOutgoingConnection(usage, false));
         int large = 400;
         var received = Unpooled.buffer();
         for (int i = 0; i < large + 1_000; i++) {
@@ -189,7 +189,7 @@ class InboundFramesTest {
 
     @Test
     void pausedConnectionIsClosedAfterItsPeerHasLeft() {
-        var usage = new PeerMemory(8 << 20).open(true, () -> {});
+        var usage = new PeerMemory(8 << 20).openUsage(true, () -> {});
         var socket = new ResettableSocket();
         var channel = new EmbeddedChannel(socket, new InboundFrames(usage));
         var received = Unpooled.buffer().writeBytes(PREFACE.getBytes(US_ASCII));
@@ -216,8 +216,8 @@ class InboundFramesTest {
 
     @Test
     void copyOfSmallFramesIsChargedUntilItsCancelledCallEnds() {
-        var usage = new PeerMemory(8 << 20).open(true, () -> {});
-        var channel = new EmbeddedChannel(InboundFrames.fromServer(usage, false), new GrpcBuffer());
+        var usage = new PeerMemory(8 << 20).openUsage(true, () -> {});
+        var channel = new EmbeddedChannel(InboundFrames.forOutgoingConnection(usage, false), new GrpcBuffer());
         var received = Unpooled.buffer();
         for (int i = 0; i < 40; i++) {
             received.writeBytes(frame(DATA, 0, 1, new byte[1000]));
@@ -237,26 +237,26 @@ class InboundFramesTest {
     @Test
     void closedConnectionIsChargedOnlyForTheCopiesOfItsRunningCalls() {
         var memory = new PeerMemory(1 << 20);
-        var usage = memory.open(true, () -> {});
+        var usage = memory.openUsage(true, () -> {});
         for (int i = 0; i < 100; i++) {
             usage.beginCall();
         }
-        usage.noteCopy(100_000);
+        usage.recordFrameCopy(100_000);
         assertTrue(usage.isClosed());
 
         for (int i = 0; i < 99; i++) {
             usage.endCall();
         }
 
-        assertEquals(100_000, memory.closedBytes());
+        assertEquals(100_000, memory.closedConnectionBytes());
         usage.endCall();
-        assertEquals(0, memory.closedBytes());
+        assertEquals(0, memory.closedConnectionBytes());
     }
 
     @Test
     void queuesStayChargedAfterTheyHaveGrown() {
         long before = HeapBudget.PEERS.usedBytes();
-        var usage = new PeerMemory(8 << 20).open(true, () -> {});
+        var usage = new PeerMemory(8 << 20).openUsage(true, () -> {});
 
         usage.charge(9_000 * InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
         usage.charge(-9_000 * InboundFrames.BUFFER_OVERHEAD_BYTES, 0);

@@ -17,7 +17,7 @@ class InboundStreamsTest {
     private static final int PUSH_PROMISE = 5;
     private static final int GOAWAY = 7;
 
-    private final PeerMemory.Usage usage = new PeerMemory(512 << 10).open(true, () -> {});
+    private final PeerMemory.Usage usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
     private final InboundStreams ofClient = new InboundStreams(usage, false);
 
     @AfterEach
@@ -30,34 +30,34 @@ class InboundStreamsTest {
     }
 
     @Test
-    void clientMayNotGoBackToALowerStream() {
-        assertTrue(ofClient.tryNote(frame(HEADERS, Integer.MAX_VALUE)));
-        assertFalse(ofClient.tryNote(frame(HEADERS, 1)));
+    void clientMayNotOpenAStreamWithALowerId() {
+        assertTrue(ofClient.tryAcceptFrame(frame(HEADERS, Integer.MAX_VALUE)));
+        assertFalse(ofClient.tryAcceptFrame(frame(HEADERS, 1)));
     }
 
     @Test
     void serverMayNotSendALongTextWithGoAway() {
         var ofServer = new InboundStreams(usage, true);
 
-        assertTrue(ofServer.tryNote(frame(GOAWAY, 0).setMedium(0, 100)));
-        assertFalse(ofServer.tryNote(frame(GOAWAY, 0).setMedium(0, 16_000)));
+        assertTrue(ofServer.tryAcceptFrame(frame(GOAWAY, 0).setMedium(0, 100)));
+        assertFalse(ofServer.tryAcceptFrame(frame(GOAWAY, 0).setMedium(0, 16_000)));
     }
 
     @Test
     void serverMayNotOpenAStream() {
         var ofServer = new InboundStreams(usage, true);
 
-        assertTrue(ofServer.tryNote(frame(HEADERS, 1)));
-        assertFalse(ofServer.tryNote(frame(HEADERS, 2)));
-        assertFalse(ofServer.tryNote(frame(PUSH_PROMISE, 1)));
+        assertTrue(ofServer.tryAcceptFrame(frame(HEADERS, 1)));
+        assertFalse(ofServer.tryAcceptFrame(frame(HEADERS, 2)));
+        assertFalse(ofServer.tryAcceptFrame(frame(PUSH_PROMISE, 1)));
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void peerMayNotSendSettingsForEver(boolean isServer) {
+    void numberOfSettingsFramesIsLimited(boolean isServer) {
         var streams = new InboundStreams(usage, isServer);
 
-        assertTrue(IntStream.range(0, 100).allMatch(_ -> streams.tryNote(frame(SETTINGS, 0))));
-        assertFalse(IntStream.range(0, 1000).allMatch(_ -> streams.tryNote(frame(SETTINGS, 0))));
+        assertTrue(IntStream.range(0, 100).allMatch(_ -> streams.tryAcceptFrame(frame(SETTINGS, 0))));
+        assertFalse(IntStream.range(0, 1000).allMatch(_ -> streams.tryAcceptFrame(frame(SETTINGS, 0))));
     }
 }

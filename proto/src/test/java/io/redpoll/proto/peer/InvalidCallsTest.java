@@ -59,7 +59,7 @@ class InvalidCallsTest {
 
     @BeforeEach
     void connect() throws IOException {
-        server.offer(new Control());
+        server.offerServices(new Control());
         try (var listener =
                 ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))) {
             socket.connect(listener.getLocalAddress());
@@ -114,7 +114,7 @@ class InvalidCallsTest {
     }
 
     @Test
-    void streamThatThePeerLeavesOpenKeepsNothingOfItsEndedCall() throws Exception {
+    void streamLeftOpenByThePeerDoesNotRetainItsEndedCall() throws Exception {
         sendMalformedCall();
 
         Await.until("the service's state is collected", () -> {
@@ -142,7 +142,7 @@ class InvalidCallsTest {
                 return watch.parseResponse(encoded);
             }
         };
-        server.offer(() -> ServerServiceDefinition.builder(ControlGrpc.SERVICE_NAME)
+        server.offerServices(() -> ServerServiceDefinition.builder(ControlGrpc.SERVICE_NAME)
                 .addMethod(
                         watch.toBuilder().setResponseMarshaller(slow).build(),
                         ServerCalls.asyncBidiStreamingCall(updates -> {

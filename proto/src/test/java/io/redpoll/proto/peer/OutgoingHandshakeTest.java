@@ -137,7 +137,7 @@ class OutgoingHandshakeTest {
     }
 
     @Test
-    void someNewKeysAndMuchDataAreAccepted() throws Exception {
+    void someKeyUpdatesAndLotsOfDataAreAccepted() throws Exception {
         var data = new byte[20_000];
         try (var server = serve("TLSv1.3", NAME_BYTES, (client, plain) -> {
             for (int i = 0; i < 100; i++) {
@@ -217,10 +217,10 @@ class OutgoingHandshakeTest {
 
     private String failureOfCall(ServerSocket server) throws IOException {
         var channel = new PeerChannels(() -> new PeerLogin("", "", ""), () -> tls)
-                .to(HOST, server.getLocalPort())
+                .builderFor(HOST, server.getLocalPort())
                 .build();
         try {
-            return PeerErrors.reason(assertThrows(
+            return PeerErrors.describe(assertThrows(
                     StatusRuntimeException.class,
                     () -> PeersGrpc.newBlockingStub(channel).group(GroupRequest.getDefaultInstance())));
         } finally {

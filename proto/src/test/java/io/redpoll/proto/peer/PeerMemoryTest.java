@@ -56,7 +56,7 @@ class PeerMemoryTest {
 
     @BeforeEach
     void offerServices() {
-        server.offer(new ShardGrpc.ShardImplBase() {}, new BusGrpc.BusImplBase() {
+        server.offerServices(new ShardGrpc.ShardImplBase() {}, new BusGrpc.BusImplBase() {
             @Override
             public StreamObserver<Publication> deliver(StreamObserver<DeliverySummary> replies) {
                 ((ServerCallStreamObserver<DeliverySummary>) replies).setOnCancelHandler(() -> {});
@@ -91,16 +91,16 @@ class PeerMemoryTest {
     @Test
     void repliesWaitUntilAnEvictedConnectionIsClosed() {
         var limited = new PeerMemory(512 << 10);
-        var evicted = limited.open(true, () -> {});
-        var other = limited.open(true, () -> {});
+        var evicted = limited.openUsage(true, () -> {});
+        var other = limited.openUsage(true, () -> {});
 
         evicted.charge(0, 5 << 20);
         assertTrue(other.mustWaitForRoom());
-        assertTrue(other.refusesReplies());
+        assertTrue(other.mustDropReplies());
 
         evicted.close();
         assertFalse(other.mustWaitForRoom());
-        assertFalse(other.refusesReplies());
+        assertFalse(other.mustDropReplies());
     }
 
     @Test
@@ -226,8 +226,8 @@ class PeerMemoryTest {
     }
 
     @Test
-    void unreadSingleRepliesAreBounded() throws IOException {
-        server.offer(new ShardGrpc.ShardImplBase() {
+    void unreadUnaryRepliesAreBounded() throws IOException {
+        server.offerServices(new ShardGrpc.ShardImplBase() {
             @Override
             public void status(StatusRequest request, StreamObserver<StatusReply> reply) {
                 reply.onNext(
@@ -300,7 +300,7 @@ class PeerMemoryTest {
     @Test
     void serviceGetsNoMessageAfterItHasEndedTheCall() throws Exception {
         var isHalfClosed = new CompletableFuture<Boolean>();
-        server.offer(new BusGrpc.BusImplBase() {
+        server.offerServices(new BusGrpc.BusImplBase() {
             @Override
             public StreamObserver<Publication> deliver(StreamObserver<DeliverySummary> replies) {
                 return new StreamObserver<>() {

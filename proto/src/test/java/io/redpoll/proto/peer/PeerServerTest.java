@@ -50,7 +50,7 @@ class PeerServerTest {
     }
 
     @Test
-    void peerThatSendsBeforeTheReplyIsClosed() {
+    void peerThatSendsBeforeTheUpgradeReplyIsDisconnected() {
         var channel = new EmbeddedChannel() {
             @Override
             protected SocketAddress remoteAddress0() {

@@ -70,12 +70,12 @@ class ResponseCheckTest {
 
         var failure = failureAtServerThatWaitsForClose(PeerChannels.anonymous(), response.toByteArray());
 
-        assertEquals("its response is not gRPC", PeerErrors.reason(failure));
+        assertEquals("its response is not gRPC", PeerErrors.describe(failure));
     }
 
     @Test
     void channelsWithoutMemoryLimitsAreCheckedToo() throws Exception {
-        assertRefused(PeerChannels.anonymous().unbounded(), ":status=404");
+        assertRefused(PeerChannels.anonymous().withoutMemoryLimits(), ":status=404");
     }
 
     @Test
@@ -99,8 +99,8 @@ class ResponseCheckTest {
     void channelEndsAlthoughItsServerDoesNotRead(boolean isGraceful) throws Exception {
         try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var channel = PeerChannels.anonymous()
-                    .unbounded()
-                    .to("127.0.0.1", listener.getLocalPort())
+                    .withoutMemoryLimits()
+                    .builderFor("127.0.0.1", listener.getLocalPort())
                     .build();
             var large = Proposal.newBuilder().setUsers(ChangeUsers.newBuilder().addUsers("x".repeat(20 << 20)));
             var call = ControlGrpc.newFutureStub(channel).propose(large.build());
@@ -126,7 +126,7 @@ class ResponseCheckTest {
     void callEndsIfItsListenerFailsAfterTheConnectionHasEnded() throws Exception {
         try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var channel = PeerChannels.anonymous()
-                    .to("127.0.0.1", listener.getLocalPort())
+                    .builderFor("127.0.0.1", listener.getLocalPort())
                     .executor(Thread::startVirtualThread)
                     .build();
             var ended = new CompletableFuture<Void>();
@@ -178,7 +178,7 @@ class ResponseCheckTest {
 
         var failure = failureAtServerThatWaitsForClose(channels, response.toByteArray());
 
-        assertEquals("its response is not gRPC", PeerErrors.reason(failure));
+        assertEquals("its response is not gRPC", PeerErrors.describe(failure));
     }
 
     private static StatusRuntimeException failureAtServerThatWaitsForClose(PeerChannels channels, byte[] response)
@@ -186,7 +186,7 @@ class ResponseCheckTest {
         try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var server = new FutureTask<>(() -> respondUntilReset(listener, response));
             Thread.ofVirtual().start(server);
-            var channel = channels.to("127.0.0.1", listener.getLocalPort())
+            var channel = channels.builderFor("127.0.0.1", listener.getLocalPort())
                     .disableRetry()
                     .build();
             try {

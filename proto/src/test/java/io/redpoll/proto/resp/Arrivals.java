@@ -67,8 +67,8 @@ final class Arrivals {
             if (complete > 0 && random.nextInt(4) == 0) {
                 run = random.nextInt(complete + 1);
                 if (run < complete && error() == null) {
-                    next = run == 0 ? from : requests.end(run - 1);
-                    reader.forget();
+                    next = run == 0 ? from : requests.endAddress(run - 1);
+                    reader.forgetIncompleteRequest();
                 } else {
                     run = complete;
                 }
@@ -83,7 +83,7 @@ final class Arrivals {
 
     private List<String> texts(int request) {
         var texts = new ArrayList<String>();
-        for (int i = 0; i < requests.arguments(request); i++) {
+        for (int i = 0; i < requests.argumentCount(request); i++) {
             byte[] bytes = new Slice()
                     .point(requests.address(request, i), requests.length(request, i))
                     .toBytes();

@@ -66,7 +66,7 @@ final class NaiveParser {
     private List<String> array() throws Incomplete, Wrong {
         at++;
         long count = number("invalid multibulk length");
-        if (count > limits.arguments()) {
+        if (count > limits.argumentsMax()) {
             throw new Wrong("unauthenticated multibulk length");
         }
         var arguments = new ArrayList<String>();
@@ -89,8 +89,8 @@ final class NaiveParser {
         if (length < 0) {
             throw new Wrong("invalid bulk length");
         }
-        if (length > limits.argumentBytes()) {
-            throw new Wrong((limits.authenticated() ? "invalid" : "unauthenticated") + " bulk length");
+        if (length > limits.argumentBytesMax()) {
+            throw new Wrong((limits.isAuthenticated() ? "invalid" : "unauthenticated") + " bulk length");
         }
         if (input.length() - at < length + 2) {
             throw new Incomplete();
@@ -126,7 +126,7 @@ final class NaiveParser {
     private List<String> line() throws Incomplete, Wrong {
         int newline = input.indexOf('\n', at);
         if (newline < 0) {
-            if (input.length() - at > limits.inlineBytes()) {
+            if (input.length() - at > limits.inlineBytesMax()) {
                 throw new Wrong("too big inline request");
             }
             throw new Incomplete();
@@ -136,7 +136,7 @@ final class NaiveParser {
         line = line.endsWith("\r") ? line.substring(0, line.length() - 1) : line;
         int zero = line.indexOf('\0');
         var arguments = split(zero < 0 ? line : line.substring(0, zero));
-        if (arguments.size() > limits.arguments()) {
+        if (arguments.size() > limits.argumentsMax()) {
             throw new Wrong("unauthenticated multibulk length");
         }
         return arguments;

@@ -21,7 +21,7 @@ class ReplyDecoderTest {
     @BeforeEach
     void request() {
         for (int i = 0; i < REQUESTS; i++) {
-            decoder.expect();
+            decoder.expectReply();
         }
     }
 
@@ -39,7 +39,7 @@ class ReplyDecoderTest {
 
     /// Half a line could name a wrong port.
     @Test
-    void longReplyEndsWithItsLastLineThatFits() {
+    void longReplyIsTruncatedAfterTheLastLineThatFits() {
         receive("$24\r\nrole:master\r\nport:6379\r\n\r\n-" + "x".repeat(100) + "\r\n+PONG\r\n");
         assertEquals(List.of("role:master\r\n", "-" + "x".repeat(19), "+PONG"), replies());
     }

@@ -17,13 +17,13 @@ class ReplyReaderTest {
     }
 
     @Test
-    void wholeReplyIsNeverReturnedInPart() {
+    void readWholeNeverReturnsATruncatedReply() {
         assertThrows(EOFException.class, reader("$5|abc")::readWhole);
         assertThrows(ProtocolException.class, reader("*1|".repeat(2_000))::readWhole);
     }
 
     @Test
-    void textsFailAtTooManyElementsAndAtLongLines() {
+    void readTextsRejectsTooManyElementsAndLongLines() {
         assertThrows(ProtocolException.class, () -> reader("*3|:1|:2|:3|").readTexts(2, 10));
         assertThrows(ProtocolException.class, () -> reader("+1234567890|").readTexts(2, 10));
     }

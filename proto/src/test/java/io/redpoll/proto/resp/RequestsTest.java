@@ -8,13 +8,17 @@ import org.junit.jupiter.api.Test;
 
 class RequestsTest {
     @Test
-    void growingInlineCommandsReplaceTheirMemoryRarely() {
+    void growingInlineCommandsRarelyReallocate() {
         var requests = new Requests();
-        assertTrue(LongStream.range(4096, 8192).map(requests::room).distinct().count() <= 2);
+        assertTrue(LongStream.range(4096, 8192)
+                        .map(requests::reserveInlineCopy)
+                        .distinct()
+                        .count()
+                <= 2);
     }
 
     @Test
     void requestsThatExceedTheHeapAreRefused() {
-        assertFalse(new Requests().tryClearFor(Integer.MAX_VALUE, Integer.MAX_VALUE));
+        assertFalse(new Requests().tryClearAndReserve(Integer.MAX_VALUE, Integer.MAX_VALUE));
     }
 }

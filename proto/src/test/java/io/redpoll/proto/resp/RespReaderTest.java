@@ -45,10 +45,10 @@ class RespReaderTest {
         long next = reader.read(input.address(), input.address() + input.length(), requests, 64);
         assertEquals(input.address() + input.length(), next);
         assertEquals(1, requests.count());
-        assertEquals(2, requests.arguments(0));
+        assertEquals(2, requests.argumentCount(0));
         assertEquals(input.address() + 8, requests.address(0, 0));
-        assertEquals(input.address(), requests.start(0));
-        assertEquals(next, requests.end(0));
+        assertEquals(input.address(), requests.startAddress(0));
+        assertEquals(next, requests.endAddress(0));
         assertEquals("GET", argument(0, 0));
         assertEquals("k", argument(0, 1));
     }
@@ -78,10 +78,10 @@ class RespReaderTest {
         for (int i = 0; i < 2; i++) {
             requests.clear();
             reader.read(input.address(), input.address() + input.length(), requests, 64);
-            assertEquals(3, requests.arguments(0));
+            assertEquals(3, requests.argumentCount(0));
             assertEquals("a b", argument(0, 1));
             assertEquals("c", argument(0, 2));
-            reader.forget();
+            reader.forgetIncompleteRequest();
         }
     }
 
@@ -149,7 +149,7 @@ class RespReaderTest {
             Memory.fill(start, understood, (byte) '!');
         }
         assertEquals(start + input.length(), reader.read(start, start + input.length(), fresh, 64));
-        assertEquals(5000, fresh.arguments(0));
+        assertEquals(5000, fresh.argumentCount(0));
         for (int i = 0; i < 5000; i++) {
             assertEquals(8, fresh.length(0, i));
             assertEquals(start + text.indexOf("argument", (i * 14) + 7), fresh.address(0, i));
@@ -205,7 +205,7 @@ class RespReaderTest {
 
     /// The output of DUMP for the largest value is slightly larger than the value.
     @Test
-    void onlyRestoreTakesMoreThanTheLargestArgument() {
+    void onlyRestoreMayExceedTheArgumentSizeLimit() {
         var limits = new RespLimits(10, 100, 1000, true);
         var rest = "\r\n$1\r\nk\r\n$1\r\n0\r\n$110\r\n" + "x".repeat(110) + "\r\n";
         for (var restore : List.of("*4\r\n$7\r\nrestore" + rest, "*4\r\n$14\r\nRESTORE-ASKING" + rest)) {

@@ -18,13 +18,13 @@ import org.junit.jupiter.api.Test;
 class RespWriterTest {
     private static String written(int protocol, Consumer<RespWriter> reply) {
         var writer = new RespWriter(PooledByteBufAllocator.DEFAULT);
-        writer.protocol(protocol);
+        writer.setProtocol(protocol);
         reply.accept(writer);
         return taken(writer);
     }
 
     private static String taken(RespWriter writer) {
-        var bytes = writer.take();
+        var bytes = writer.takeBuffer();
         if (bytes == null) {
             return "";
         }
@@ -161,7 +161,7 @@ class RespWriterTest {
             for (int i = 0; i < 12; i++) {
                 writer.integer(3);
             }
-            writer.arrayFrom(mark, 12);
+            writer.insertArrayHeader(mark, 12);
             writer.ok();
         });
     }
@@ -190,7 +190,7 @@ class RespWriterTest {
         writer.integer(1);
         assertEquals("+OK\r\n:1\r\n", taken(writer));
         assertEquals(0, writer.size());
-        assertNull(writer.take());
+        assertNull(writer.takeBuffer());
     }
 
     @Test
@@ -199,7 +199,7 @@ class RespWriterTest {
         large.bulk(new byte[2 << 20]);
         var limited = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         limited.ok();
-        limited.checkGrowth(new RespWriter.GrowthCheck() {
+        limited.setGrowthCheck(new RespWriter.GrowthCheck() {
             @Override
             public void grows(long bytes) {}
 
@@ -209,7 +209,7 @@ class RespWriterTest {
             }
         });
 
-        limited.append(Objects.requireNonNull(large.take()));
+        limited.append(Objects.requireNonNull(large.takeBuffer()));
 
         assertEquals(RespWriter.INITIAL_BYTES, limited.capacity());
         limited.release();

@@ -159,7 +159,7 @@ final class RespProbe implements Probe {
             channel = connecting.channel();
             if (!password.isEmpty()) {
                 isAuthenticating = true;
-                send(CommandEncoder.encode(CommandEncoder.auth(user, password)));
+                send(CommandEncoder.encode(CommandEncoder.authCommand(user, password)));
             }
             send(question.get());
         }
@@ -167,7 +167,7 @@ final class RespProbe implements Probe {
         private void send(byte[] command) {
             // A server may reply without reading. The request then times out.
             if (channel != null && channel.isWritable()) {
-                decoder.expect();
+                decoder.expectReply();
                 channel.writeAndFlush(Unpooled.wrappedBuffer(command), channel.voidPromise());
             }
         }

@@ -136,7 +136,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// @param tls the TLS context for all connections
     public RpcChannels(Supplier<SentinelEntry> self, Logins logins, TlsContext tls) {
         this.tls = tls;
-        this.peers = new PeerChannels(logins::atSentinels, tls::outgoingContext).resolvingWith(this::lookupsFor);
+        this.peers = new PeerChannels(logins::atSentinels, tls::outgoingContext).withHostLookups(this::lookupsFor);
         this.logins = logins;
         this.self = self;
         if (Epoll.isAvailable()) {
@@ -443,7 +443,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     if (open != null) {
                         open.channel().shutdown();
                     }
-                    var persistent = peers.as(login).beforeTls(HandshakeBackoff.PROCESS::newHandler);
+                    var persistent = peers.withLogin(login).withHandlerBeforeTls(HandshakeBackoff.PROCESS::newHandler);
                     return new Open(login, open(host, port, persistent), System.nanoTime());
                 })
                 .channel();
@@ -491,7 +491,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     private ManagedChannel build(String host, int port, PeerChannels channels) {
-        var channel = channels.to(host, port)
+        var channel = channels.builderFor(host, port)
                 .executor(threads)
                 .eventLoopGroup(loop)
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)

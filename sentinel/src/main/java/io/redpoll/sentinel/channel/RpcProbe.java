@@ -88,7 +88,7 @@ final class RpcProbe<Q, R> implements Probe {
         if (PeerErrors.isMisconfigured(failure) && !hasWarned) {
             hasWarned = true;
             LOG.log(Level.WARNING, "Cannot connect to {0}: {1}", new Object[] {
-                channel.authority(), PeerErrors.reason(failure)
+                channel.authority(), PeerErrors.describe(failure)
             });
         }
     }
@@ -129,7 +129,7 @@ final class RpcProbe<Q, R> implements Probe {
                 stream = null;
                 warn(channel, failure);
                 if (PeerErrors.isMisconfigured(failure)) {
-                    listener.misconfigured(PeerErrors.reason(failure));
+                    listener.misconfigured(PeerErrors.describe(failure));
                 }
                 if (PeerErrors.isDenied(failure)) {
                     // The next channel logs in again. An idle one would keep this connection for 5 seconds.

@@ -63,7 +63,7 @@ public final class ThrottledClient implements AutoCloseable {
     public ThrottledClient authenticate(String user, String password) throws IOException {
         try {
             if (!password.isEmpty()) {
-                ask(CommandEncoder.auth(user, password));
+                ask(CommandEncoder.authCommand(user, password));
             }
             return this;
         } catch (IOException e) {
@@ -82,7 +82,7 @@ public final class ThrottledClient implements AutoCloseable {
 
     /// Waits for the next reply or message: the elements of an array, or a single text for any other reply.
     public List<String> next() throws IOException {
-        return client.replies().readTexts(ELEMENTS_MAX, BYTES_MAX);
+        return client.replyReader().readTexts(ELEMENTS_MAX, BYTES_MAX);
     }
 
     @Override

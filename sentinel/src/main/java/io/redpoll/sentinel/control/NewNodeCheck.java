@@ -69,7 +69,7 @@ final class NewNodeCheck {
             return fault(node, channels.clusterNode(node, ANSWER_MS_MAX).status(StatusRequest.getDefaultInstance()))
                     .map(fault -> name + " " + fault);
         } catch (StatusRuntimeException unanswered) {
-            return Optional.of(name + " does not answer: " + PeerErrors.reason(unanswered));
+            return Optional.of(name + " does not answer: " + PeerErrors.describe(unanswered));
         }
     }
 

@@ -71,7 +71,7 @@ final class NewShards {
 
     /// Each shard gets the same number of slots.
     CreateCluster toCreate() {
-        var slots = SlotRanges.split(size.shards());
+        var slots = SlotRanges.splitEvenly(size.shards());
         var create = CreateCluster.newBuilder();
         for (int shard = 0; shard < size.shards(); shard++) {
             var nodes = nodesOfShard.get(shard);

@@ -74,7 +74,7 @@ public final class PeersService extends PeersGrpc.PeersImplBase {
                     caller.getHost(), caller.getPort(), GroupRequest.getDefaultInstance(), CALL_BACK_MS_MAX);
             return reply.getSelf().getId().equals(caller.getId()) ? "" : "another sentinel answers there";
         } catch (StatusRuntimeException unanswered) {
-            return PeerErrors.reason(unanswered);
+            return PeerErrors.describe(unanswered);
         } finally {
             callBacks.release();
         }

@@ -63,7 +63,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
                         + " (sentinel announce-ip and announce-port): " + failure);
             }
         } catch (StatusRuntimeException unanswered) {
-            throw new IOException(PeerErrors.reason(unanswered), unanswered);
+            throw new IOException(PeerErrors.describe(unanswered), unanswered);
         }
     }
 

@@ -193,7 +193,7 @@ public final class GroupDiscovery implements AutoCloseable {
             boolean isUnreachable =
                     failure.getCause() != null || failure.getStatus().getCode() != Status.Code.UNAVAILABLE;
             if (PeerErrors.isMisconfigured(failure) || (isUnreachable && senders.contains(address))) {
-                warn("Cannot connect to the sentinel at " + address + ": " + PeerErrors.reason(failure));
+                warn("Cannot connect to the sentinel at " + address + ": " + PeerErrors.describe(failure));
             }
         });
         var leaders = survey.answers().stream()

@@ -236,7 +236,7 @@ final class Elections implements Election.Coordinator {
                 return channels.node(shard, node, LEAD_MS_MAX).lead(request);
             } catch (StatusRuntimeException unanswered) {
                 return LeadReply.newBuilder()
-                        .setReason(PeerErrors.reason(unanswered))
+                        .setReason(PeerErrors.describe(unanswered))
                         .build();
             }
         }

@@ -107,7 +107,7 @@ final class HandOver {
             }
             return awaitCatchUp(shard, successor, pause.getPosition());
         } catch (StatusRuntimeException unanswered) {
-            obstacle = "the master does not answer: " + PeerErrors.reason(unanswered);
+            obstacle = "the master does not answer: " + PeerErrors.describe(unanswered);
             return false;
         }
     }

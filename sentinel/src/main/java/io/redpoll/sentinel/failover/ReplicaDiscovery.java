@@ -227,7 +227,7 @@ final class ReplicaDiscovery {
     }
 
     private static Optional<String> refusal(NodeEntry node, StatusRuntimeException failure) {
-        return PeerErrors.isMisconfigured(failure) ? refusal(node, PeerErrors.reason(failure)) : Optional.empty();
+        return PeerErrors.isMisconfigured(failure) ? refusal(node, PeerErrors.describe(failure)) : Optional.empty();
     }
 
     private static Optional<String> refusal(NodeEntry node, String reason) {

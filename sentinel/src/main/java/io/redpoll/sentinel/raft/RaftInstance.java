@@ -90,7 +90,7 @@ final class RaftInstance implements AutoCloseable {
         machine.started(division.getRaftLog().getNextIndex());
         var own = new RaftService(server, machine::state, transport::present);
         transport.deliverOwnTo(own);
-        service = peerServer.offer(own);
+        service = peerServer.offerServices(own);
         started.complete(null);
         client = new GroupClient(transport);
     }
@@ -112,7 +112,7 @@ final class RaftInstance implements AutoCloseable {
             server.start();
         } catch (IOException | RuntimeException failed) {
             server.close();
-            var reason = "Cannot use the Raft log in " + directory + ": " + PeerErrors.reason(failed);
+            var reason = "Cannot use the Raft log in " + directory + ": " + PeerErrors.describe(failed);
             throw isContradiction(failed) ? new DamagedLogException(reason, failed) : new IOException(reason, failed);
         }
     }
@@ -191,7 +191,7 @@ final class RaftInstance implements AutoCloseable {
                     try {
                         stopServer();
                     } catch (IOException e) {
-                        LOG.log(Level.WARNING, "Cannot leave the Raft group: {0}", PeerErrors.reason(e));
+                        LOG.log(Level.WARNING, "Cannot leave the Raft group: {0}", PeerErrors.describe(e));
                     }
                 },
                 Thread::startVirtualThread);

@@ -252,7 +252,7 @@ final class RaftTransport implements RaftServerRpc {
                 throw new SetConfigurationException(
                         String.valueOf(failed.getStatus().getDescription()));
             }
-            throw new IOException(member + ": " + PeerErrors.reason(failed), failed);
+            throw new IOException(member + ": " + PeerErrors.describe(failed), failed);
         }
     }
 

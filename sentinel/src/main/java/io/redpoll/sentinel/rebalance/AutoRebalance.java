@@ -166,7 +166,7 @@ public final class AutoRebalance implements AutoCloseable {
     }
 
     private static String text(SlotPlan plan) {
-        return plan.byShards().entrySet().stream()
+        return plan.slotsBySourceAndTarget().entrySet().stream()
                 .map(entry -> "%d slots from %s to %s"
                         .formatted(
                                 entry.getValue().cardinality(),
@@ -183,14 +183,14 @@ public final class AutoRebalance implements AutoCloseable {
         var refusal = move(map, source, target, slots);
         events.notice("Rebalancing: "
                 + (refusal.isEmpty() ? "" : "cannot move ")
-                + "slots " + SlotRanges.text(SlotRanges.ranges(slots)) + " from " + source.getName() + " to "
+                + "slots " + SlotRanges.format(SlotRanges.fromBitSet(slots)) + " from " + source.getName() + " to "
                 + target.getName()
                 + (refusal.isEmpty() ? ". In total: " + advice : ": " + refusal));
     }
 
     private String move(ClusterMap map, ShardEntry source, ShardEntry target, BitSet slots) {
         var request = MoveSlotsRequest.newBuilder()
-                .addAllSlots(SlotRanges.ranges(slots))
+                .addAllSlots(SlotRanges.fromBitSet(slots))
                 .setTargetId(target.getMaster())
                 .setRateMax(RATE_MAX)
                 .build();
@@ -199,7 +199,7 @@ public final class AutoRebalance implements AutoCloseable {
                     .move(request)
                     .getRefusal();
         } catch (StatusRuntimeException unanswered) {
-            return PeerErrors.reason(unanswered);
+            return PeerErrors.describe(unanswered);
         }
     }
 

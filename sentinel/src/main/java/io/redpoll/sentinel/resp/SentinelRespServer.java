@@ -176,12 +176,12 @@ public final class SentinelRespServer implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }
-        users.onChange(peerServer::checkRights);
+        users.onChange(peerServer::enforceChangedRights);
         accounts.load(commands);
         if (AclConfig.of(directives).file().isEmpty()) {
             var changed = new ChangedUsers(users, config.file());
             users.onChange(() -> {
-                peerServer.checkRights();
+                peerServer.enforceChangedRights();
                 changed.record();
             });
         }

@@ -188,7 +188,7 @@ final class EntryApplier {
                 throw new ChangeRefusedException("Slot " + slots.nextSetBit(0) + " specified multiple times");
             }
             taken.or(slots);
-            var created = newShard(shard.getMaster()).addAllSlots(SlotRanges.ranges(slots));
+            var created = newShard(shard.getMaster()).addAllSlots(SlotRanges.fromBitSet(slots));
             for (var replica : shard.getReplicasList()) {
                 addNode(replica);
                 created.addReplicas(replica.getId());
@@ -215,7 +215,7 @@ final class EntryApplier {
         if (add.hasShard()) {
             var slots = SlotSets.bits(add.getShard().getSlotsList());
             requireFree(slots);
-            shard.setId(requireId(add.getShard().getId())).addAllSlots(SlotRanges.ranges(slots));
+            shard.setId(requireId(add.getShard().getId())).addAllSlots(SlotRanges.fromBitSet(slots));
         }
         map.addShards(shard);
     }
@@ -313,7 +313,7 @@ final class EntryApplier {
             requireFree(slots);
             own.or(slots);
         }
-        setSlots(index, SlotRanges.ranges(own));
+        setSlots(index, SlotRanges.fromBitSet(own));
     }
 
     private void setSlots(int shard, List<SlotRange> ranges) {

@@ -33,7 +33,7 @@ record ShardSlots(ClusterMap.Builder map) {
         var entry = builder(shard);
         var own = SlotRanges.of(entry.getSlotsList());
         own.or(slots);
-        entry.clearSlots().addAllSlots(SlotRanges.ranges(own));
+        entry.clearSlots().addAllSlots(SlotRanges.fromBitSet(own));
     }
 
     /// Removes slots from their owner, and records that it may still have stale copies of their keys.
@@ -41,7 +41,7 @@ record ShardSlots(ClusterMap.Builder map) {
         var entry = builder(shard);
         var own = SlotRanges.of(entry.getSlotsList());
         own.andNot(slots);
-        entry.clearSlots().addAllSlots(SlotRanges.ranges(own));
+        entry.clearSlots().addAllSlots(SlotRanges.fromBitSet(own));
         noteCopies(shard, slots);
     }
 
@@ -50,7 +50,7 @@ record ShardSlots(ClusterMap.Builder map) {
         var entry = builder(shard);
         var movedAway = SlotRanges.of(entry.getMovedAwayList());
         movedAway.or(slots);
-        entry.clearMovedAway().addAllMovedAway(SlotRanges.ranges(movedAway));
+        entry.clearMovedAway().addAllMovedAway(SlotRanges.fromBitSet(movedAway));
     }
 
     /// Records that the shard is about to receive keys in these slots, so it must not delete them as stale copies.
@@ -58,7 +58,7 @@ record ShardSlots(ClusterMap.Builder map) {
         var entry = builder(shard);
         var movedAway = SlotRanges.of(entry.getMovedAwayList());
         movedAway.andNot(slots);
-        entry.clearMovedAway().addAllMovedAway(SlotRanges.ranges(movedAway));
+        entry.clearMovedAway().addAllMovedAway(SlotRanges.fromBitSet(movedAway));
     }
 
     private ShardEntry.Builder builder(String id) {

@@ -122,7 +122,7 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
             var movedAway = SlotRanges.of(shard.getMovedAwayList());
             if (own.intersects(movedAway)) {
                 movedAway.andNot(own);
-                map.getShardsBuilder(i).clearMovedAway().addAllMovedAway(SlotRanges.ranges(movedAway));
+                map.getShardsBuilder(i).clearMovedAway().addAllMovedAway(SlotRanges.fromBitSet(movedAway));
             }
         }
     }

@@ -48,7 +48,7 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
         map.addTransfers(SlotTransfer.newBuilder()
                 .setSource(source.getId())
                 .setTarget(target.getId())
-                .addAllSlots(SlotRanges.ranges(slots))
+                .addAllSlots(SlotRanges.fromBitSet(slots))
                 .setBegan(map.getVersion() + 1));
         shards.expect(target.getId(), slots);
     }

@@ -37,7 +37,7 @@ class NewShardsTest {
                                 shard.getReplicasList().stream()
                                         .map(NodeEntry::getHost)
                                         .toList())
-                        + " " + SlotRanges.text(shard.getSlotsList()))
+                        + " " + SlotRanges.format(shard.getSlotsList()))
                 .toList();
     }
 

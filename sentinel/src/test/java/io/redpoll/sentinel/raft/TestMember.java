@@ -47,7 +47,9 @@ final class TestMember implements AutoCloseable {
     Channel channel(HostAndPort other) {
         var channel = channels.computeIfAbsent(
                 other,
-                _ -> PeerChannels.anonymous().to(other.host(), other.port()).build());
+                _ -> PeerChannels.anonymous()
+                        .builderFor(other.host(), other.port())
+                        .build());
         return ClientInterceptors.intercept(channel, new ClientInterceptor() {
             @Override
             public <Q, R> ClientCall<Q, R> interceptCall(

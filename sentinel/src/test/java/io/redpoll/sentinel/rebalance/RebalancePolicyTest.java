@@ -35,7 +35,7 @@ class RebalancePolicyTest {
     private int moved;
 
     private void split(int shards) {
-        SlotRanges.split(shards).forEach(range -> slots.add(SlotRanges.of(List.of(range))));
+        SlotRanges.splitEvenly(shards).forEach(range -> slots.add(SlotRanges.of(List.of(range))));
     }
 
     private List<ShardEntry> shards() {
@@ -44,7 +44,7 @@ class RebalancePolicyTest {
             shards.add(ShardEntry.newBuilder()
                     .setId("shard-" + i)
                     .setMaster("master-" + i)
-                    .addAllSlots(SlotRanges.ranges(slots.get(i)))
+                    .addAllSlots(SlotRanges.fromBitSet(slots.get(i)))
                     .build());
         }
         return shards;

@@ -67,7 +67,7 @@ class SlotChangeTest {
         assertEquals(
                 List.of(100, 300),
                 state.map().getMovesList().stream().map(SlotMove::getSlot).toList());
-        assertEquals("0-8191", SlotRanges.text(shard(0).getSlotsList()));
+        assertEquals("0-8191", SlotRanges.format(shard(0).getSlotsList()));
     }
 
     @Test
@@ -83,13 +83,13 @@ class SlotChangeTest {
     void slotChangesOwnerWhenTheSourceReportsItEmpty() {
         accept(move(1, 2));
         accept(own(2));
-        assertEquals("0-99 101-8191", SlotRanges.text(shard(0).getSlotsList()));
-        assertEquals("100 8192-16383", SlotRanges.text(shard(1).getSlotsList()));
+        assertEquals("0-99 101-8191", SlotRanges.format(shard(0).getSlotsList()));
+        assertEquals("100 8192-16383", SlotRanges.format(shard(1).getSlotsList()));
         assertEquals(0, state.map().getMovesCount());
-        assertEquals("100", SlotRanges.text(shard(0).getMovedAwayList()));
+        assertEquals("100", SlotRanges.format(shard(0).getMovedAwayList()));
         // When the slot moves back, the keys that arrive are not old copies.
         accept(move(2, 1));
-        assertEquals("", SlotRanges.text(shard(0).getMovedAwayList()));
+        assertEquals("", SlotRanges.format(shard(0).getMovedAwayList()));
     }
 
     @Test
@@ -116,7 +116,7 @@ class SlotChangeTest {
                         .setRemove(true)
                         .addSlots(range(SLOT, SLOT))));
         accept(change(Action.OWN).setTargetId(id(3)));
-        assertEquals("100", SlotRanges.text(shard(2).getSlotsList()));
+        assertEquals("100", SlotRanges.format(shard(2).getSlotsList()));
     }
 
     @Test
@@ -151,14 +151,14 @@ class SlotChangeTest {
     @Test
     void slotsChangeTheirOwnerAtOnce() {
         accept(begin(2, range(0, 99)));
-        assertEquals("0-8191", SlotRanges.text(shard(0).getSlotsList()), "until then the source serves them");
+        assertEquals("0-8191", SlotRanges.format(shard(0).getSlotsList()), "until then the source serves them");
         refuse(
                 "Hash slot 50 is moving to another node already, by CLUSTER MIGRATESLOTS",
                 move(1, 2).setSlot(50));
         accept(commit(shard(0).getEpoch(), shard(1).getEpoch()));
-        assertEquals("100-8191", SlotRanges.text(shard(0).getSlotsList()));
-        assertEquals("0-99 8192-16383", SlotRanges.text(shard(1).getSlotsList()));
-        assertEquals("0-99", SlotRanges.text(shard(0).getMovedAwayList()), "its copies are to be deleted");
+        assertEquals("100-8191", SlotRanges.format(shard(0).getSlotsList()));
+        assertEquals("0-99 8192-16383", SlotRanges.format(shard(1).getSlotsList()));
+        assertEquals("0-99", SlotRanges.format(shard(0).getMovedAwayList()), "its copies are to be deleted");
         assertEquals(0, state.map().getTransfersCount());
     }
 
@@ -169,7 +169,7 @@ class SlotChangeTest {
         appoint(4, 2, 1);
         refuse("one of the shards has another master since", late.setSourceId(id(4)));
         refuse("one of the shards has another master since", commit(2, 7).setSourceId(id(4)));
-        assertEquals("0-8191", SlotRanges.text(shard(0).getSlotsList()));
+        assertEquals("0-8191", SlotRanges.format(shard(0).getSlotsList()));
     }
 
     @Test
@@ -178,13 +178,13 @@ class SlotChangeTest {
         var late = commit(shard(0).getEpoch(), shard(1).getEpoch());
         accept(begin(3, range(50, 149)));
         assertEquals(1, state.map().getTransfersCount(), "a shard has one at a time");
-        assertEquals("0-99", SlotRanges.text(shard(1).getMovedAwayList()));
+        assertEquals("0-99", SlotRanges.format(shard(1).getMovedAwayList()));
         refuse("the transfer was cancelled", late);
         var second = state.map().getTransfers(0).getBegan();
         accept(step(Step.GIVE_UP).setBegan(second));
         accept(step(Step.GIVE_UP).setBegan(second));
-        assertEquals("50-149", SlotRanges.text(shard(2).getMovedAwayList()));
-        assertEquals("0-8191", SlotRanges.text(shard(0).getSlotsList()));
+        assertEquals("50-149", SlotRanges.format(shard(2).getMovedAwayList()));
+        assertEquals("0-8191", SlotRanges.format(shard(0).getSlotsList()));
     }
 
     @Test

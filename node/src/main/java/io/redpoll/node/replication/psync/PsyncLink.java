@@ -246,7 +246,7 @@ final class PsyncLink implements MasterLink {
                 throw new IOException("it is a Redpoll node now, switching to gRPC");
             }
             handshake(connection, config);
-            connection.timeoutMs(timeoutMs);
+            connection.setTimeoutMs(timeoutMs);
             synchronize(connection);
             var acknowledging = Thread.ofVirtual().name("master-ack").start(() -> acknowledge(connection));
             try {
@@ -261,7 +261,7 @@ final class PsyncLink implements MasterLink {
         if (config.masterPassword().isEmpty()) {
             return;
         }
-        var reply = ask(connection, CommandEncoder.auth(config.masterUser(), config.masterPassword()));
+        var reply = ask(connection, CommandEncoder.authCommand(config.masterUser(), config.masterPassword()));
         if (reply.startsWith("-")) {
             // Operators search the log for these words.
             throw new IOException("Unable to AUTH to MASTER: " + reply.substring(1));
@@ -271,7 +271,7 @@ final class PsyncLink implements MasterLink {
     /// Sends a command and returns the reply, which is one line.
     private static String ask(RespClient connection, String... words) throws IOException {
         connection.send(words);
-        return SnapshotTransfer.line(connection.in());
+        return SnapshotTransfer.readNonEmptyLine(connection.in());
     }
 
     private void handshake(RespClient connection, ReplicationConfig config) throws IOException {

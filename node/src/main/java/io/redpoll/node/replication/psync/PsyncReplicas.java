@@ -123,7 +123,7 @@ public final class PsyncReplicas implements AutoCloseable {
                 || session.reply().size() + session.connection().outputBytes() > PENDING_BYTES_MAX) {
             throw CommandException.error("SYNC and PSYNC are invalid with pending output");
         }
-        var before = session.reply().take();
+        var before = session.reply().takeBuffer();
         if (before != null) {
             session.connection().push(before, () -> {});
         }
@@ -197,7 +197,7 @@ public final class PsyncReplicas implements AutoCloseable {
         command.bulk(publication.getSharded() ? "SPUBLISH" : "PUBLISH");
         command.bulk(publication.getChannel().asReadOnlyByteBuffer());
         command.bulk(publication.getPayload().asReadOnlyByteBuffer());
-        var bytes = command.take();
+        var bytes = command.takeBuffer();
         if (bytes != null) {
             current.add(bytes);
         }

@@ -275,7 +275,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
                 hello = message;
                 var request =
                         StandbyRequest.newBuilder().setNodeId(message.getHello().getNodeId());
-                open(peers.to(master.host(), master.port()))
+                open(peers.builderFor(master.host(), master.port()))
                         .standby(request.build(), new Receiver<>(_ -> standbyHeartbeat()));
             }
         }
@@ -302,7 +302,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
         private void standbyHeartbeat() {
             receiver.masterIsAlive();
             if (requests == null) {
-                openStream(peers.forReplication(master.host(), master.port()));
+                openStream(peers.builderForReplication(master.host(), master.port()));
             }
         }
 
@@ -315,14 +315,14 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
         private void onFailure(Throwable failure) {
             // Operators search the log for these words.
             var reason =
-                    (PeerErrors.isDenied(failure) ? "Unable to AUTH to MASTER: " : "") + PeerErrors.reason(failure);
-            if (PeerErrors.isOtherServer(failure)
+                    (PeerErrors.isDenied(failure) ? "Unable to AUTH to MASTER: " : "") + PeerErrors.describe(failure);
+            if (PeerErrors.isNotRedpoll(failure)
                     && receiver.isNamedByAddress()
                     && !data.state().isClusterEnabled()) {
                 receiver.disconnect();
                 onRedisServer.accept(GrpcLink.this);
             } else if (requests == null && PeerErrors.isNotOffered(failure)) {
-                openStream(peers.forData(master.host(), master.port()));
+                openStream(peers.builderForData(master.host(), master.port()));
             } else if (PeerErrors.isMisconfigured(failure)) {
                 receiver.retryLater(reason);
             } else {

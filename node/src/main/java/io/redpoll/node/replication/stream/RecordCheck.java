@@ -31,11 +31,11 @@ final class RecordCheck {
         boolean isTransaction = (Frame.flags(frame) & Frame.TRANSACTION) != 0;
         long end = Frame.payload(frame) + Frame.length(frame);
         try {
-            for (long at = Frame.payload(frame); at < end; at = requests.end(0)) {
+            for (long at = Frame.payload(frame); at < end; at = requests.endAddress(0)) {
                 requests.clear();
                 long next = reader.read(at, end, requests, 1);
                 if (requests.count() == 0
-                        || requests.start(0) != at
+                        || requests.startAddress(0) != at
                         || requests.isInline(0)
                         || (next < end && !isTransaction)) {
                     throw new IllegalStateException("a record is malformed, or has too many arguments for the heap");
@@ -50,11 +50,11 @@ final class RecordCheck {
 
     private void checkCommand(boolean isTransaction) {
         var command = finder.find(requests, 0);
-        if (!command.isJournalled() || !command.accepts(requests.arguments(0))) {
+        if (!command.isJournalled() || !command.accepts(requests.argumentCount(0))) {
             throw new IllegalStateException(
                     "a record holds the unknown write '" + argument(0).begin(64) + "'");
         }
-        if (!CommandMemory.heapHasRoomFor(requests.arguments(0))) {
+        if (!CommandMemory.heapHasRoomFor(requests.argumentCount(0))) {
             throw new IllegalStateException("a record has too many arguments for the heap");
         }
         if (!command.isWrite && command.name.equals("select")) {
