@@ -20,44 +20,48 @@ public final class BaseLibrary {
     public static void install(LuaRun run, LuaTable globals) {
         globals.put(run, "_G", globals);
         globals.put(run, "_VERSION", LuaString.of("Lua 5.1"));
-        put(run, globals, "assert", BaseLibrary::assertTrue);
-        put(run, globals, "collectgarbage", BaseLibrary::collectGarbage);
-        put(run, globals, "error", BaseLibrary::error);
-        put(run, globals, "gcinfo", call -> call.push(Math.floor(kilobytes(call))));
-        put(run, globals, "getmetatable", BaseLibrary::getMetatable);
-        put(run, globals, "ipairs", BaseLibrary::ipairs);
-        put(run, globals, "load", BaseLibrary::load);
-        put(run, globals, "loadstring", BaseLibrary::loadString);
-        globals.put(run, "next", TableIterators.NEXT);
-        put(run, globals, "pairs", BaseLibrary::pairs);
-        put(run, globals, "pcall", BaseLibrary::pcall);
-        put(run, globals, "rawequal", BaseLibrary::rawEqual);
-        put(run, globals, "rawget", BaseLibrary::rawGet);
-        put(run, globals, "rawset", BaseLibrary::rawSet);
-        put(run, globals, "select", BaseLibrary::select);
-        put(run, globals, "setmetatable", BaseLibrary::setMetatable);
-        put(run, globals, "tonumber", BaseLibrary::toNumber);
-        put(run, globals, "tostring", BaseLibrary::toText);
-        put(run, globals, "type", call -> call.push(call.run().string(LuaValues.typeName(call.any(1)))));
-        put(run, globals, "unpack", BaseLibrary::unpack);
-        put(run, globals, "xpcall", BaseLibrary::xpcall);
+        putFunction(run, globals, "assert", BaseLibrary::assertTrue);
+        putFunction(run, globals, "collectgarbage", BaseLibrary::collectGarbage);
+        putFunction(run, globals, "error", BaseLibrary::error);
+        putFunction(run, globals, "gcinfo", call -> call.push(Math.floor(usedKilobytes(call))));
+        putFunction(run, globals, "getmetatable", BaseLibrary::getMetatable);
+        putFunction(run, globals, "ipairs", BaseLibrary::ipairs);
+        putFunction(run, globals, "load", BaseLibrary::load);
+        putFunction(run, globals, "loadstring", BaseLibrary::loadString);
+        globals.put(run, "next", TableIterators.PAIRS_ITERATOR);
+        putFunction(run, globals, "pairs", BaseLibrary::pairs);
+        putFunction(run, globals, "pcall", BaseLibrary::pcall);
+        putFunction(run, globals, "rawequal", BaseLibrary::rawEqual);
+        putFunction(run, globals, "rawget", BaseLibrary::rawGet);
+        putFunction(run, globals, "rawset", BaseLibrary::rawSet);
+        putFunction(run, globals, "select", BaseLibrary::select);
+        putFunction(run, globals, "setmetatable", BaseLibrary::setMetatable);
+        putFunction(run, globals, "tonumber", BaseLibrary::toNumber);
+        putFunction(run, globals, "tostring", BaseLibrary::toText);
+        putFunction(
+                run,
+                globals,
+                "type",
+                call -> call.push(call.run().newString(LuaValues.typeName(call.requireArgument(1)))));
+        putFunction(run, globals, "unpack", BaseLibrary::unpack);
+        putFunction(run, globals, "xpcall", BaseLibrary::xpcall);
         globals.put(run, "coroutine", CoroutineLibrary.table(run));
     }
 
-    private static void put(LuaRun run, LuaTable table, String name, HostFunction.Body body) {
+    private static void putFunction(LuaRun run, LuaTable table, String name, HostFunction.Body body) {
         table.put(run, name, new HostFunction(body));
     }
 
     private static void assertTrue(HostCall call) {
-        if (!LuaValues.isTrue(call.any(1))) {
+        if (!LuaValues.isTrue(call.requireArgument(1))) {
             var message = call.string(2, LuaString.of("assertion failed!"));
             call.run().charge(3L * message.length()); // the copies made here
             throw call.error(DebugInfo.fromLatin1(DebugInfo.toLatin1(message)));
         }
-        call.resultsFrom(call.base());
+        call.setResultsFrom(call.base());
     }
 
-    private static double kilobytes(HostCall call) {
+    private static double usedKilobytes(HostCall call) {
         return call.run().memory() / BYTES_PER_KILOBYTE;
     }
 
@@ -66,7 +70,7 @@ public final class BaseLibrary {
         call.int32(2, 0);
         switch (option) {
             case "stop", "restart", "collect" -> call.push(0);
-            case "count" -> call.push(kilobytes(call));
+            case "count" -> call.push(usedKilobytes(call));
             case "step" -> call.push(false);
             case "setpause", "setstepmul" -> call.push(COLLECTOR_SETTING);
             default -> throw call.argumentError(1, "invalid option '" + option + "'");
@@ -81,12 +85,12 @@ public final class BaseLibrary {
             throw new LuaError(value);
         }
         call.run().charge(text.length());
-        throw new LuaError(LuaText.concat(LuaString.of(call.coroutine().position(level)), text));
+        throw new LuaError(LuaText.concat(LuaString.of(call.coroutine().sourcePosition(level)), text));
     }
 
     private static void getMetatable(HostCall call) {
-        var metatable = call.run().metatableOf(call.any(1));
-        var shown = Metamethod.METATABLE.in(metatable);
+        var metatable = call.run().metatableOf(call.requireArgument(1));
+        var shown = Metamethod.METATABLE.handlerIn(metatable);
         call.push(shown == null ? metatable : shown);
     }
 
@@ -96,7 +100,7 @@ public final class BaseLibrary {
         if (call.isAbsent(2) || !(metatable == null || metatable instanceof LuaTable)) {
             throw call.argumentError(2, "nil or table expected");
         }
-        if (Metamethod.METATABLE.in(table.metatable) != null) {
+        if (Metamethod.METATABLE.handlerIn(table.metatable) != null) {
             throw call.error("cannot change a protected metatable");
         }
         if (table.isReadonly()) {
@@ -108,33 +112,33 @@ public final class BaseLibrary {
 
     private static void ipairs(HostCall call) {
         var table = call.table(1);
-        call.push(TableIterators.NEXT_ITEM);
+        call.push(TableIterators.IPAIRS_ITERATOR);
         call.push(table);
         call.push(0);
     }
 
     private static void pairs(HostCall call) {
         var table = call.table(1);
-        call.push(TableIterators.NEXT);
+        call.push(TableIterators.PAIRS_ITERATOR);
         call.push(table);
         call.push(null);
     }
 
     private static void rawEqual(HostCall call) {
-        call.any(1);
-        call.any(2);
+        call.requireArgument(1);
+        call.requireArgument(2);
         call.push(LuaValues.rawEquals(call.at(1), call.at(2)));
     }
 
     private static void rawGet(HostCall call) {
         var table = call.table(1);
-        call.push(table.get(call.any(2)));
+        call.push(table.get(call.requireArgument(2)));
     }
 
     private static void rawSet(HostCall call) {
         var table = call.table(1);
-        var key = call.any(2);
-        table.put(call.run(), key, call.any(3));
+        var key = call.requireArgument(2);
+        table.put(call.run(), key, call.requireArgument(3));
         call.push(table);
     }
 
@@ -153,13 +157,13 @@ public final class BaseLibrary {
         if (index < 1) {
             throw call.argumentError(1, "index out of range");
         }
-        call.resultsFrom(call.base() + index);
+        call.setResultsFrom(call.base() + index);
     }
 
     private static void toNumber(HostCall call) {
         int radix = call.int32(2, 10);
         if (radix == 10) {
-            call.push(LuaNumbers.asNumber(call.any(1)));
+            call.push(LuaNumbers.asNumber(call.requireArgument(1)));
             return;
         }
         var text = call.string(1);
@@ -170,14 +174,14 @@ public final class BaseLibrary {
     }
 
     private static void toText(HostCall call) {
-        var value = call.any(1);
+        var value = call.requireArgument(1);
         var handler = Metamethod.TOSTRING.of(call.run(), value);
         if (handler != null) {
             call.push(LuaCalls.callBack(call, handler, value));
         } else if (value instanceof LuaString) {
             call.push(value);
         } else {
-            call.push(call.run().string(LuaText.of(value).bytes()));
+            call.push(call.run().newString(LuaText.of(value).bytes()));
         }
     }
 
@@ -189,7 +193,7 @@ public final class BaseLibrary {
             return;
         }
         int count = to - from + 1;
-        if (count <= 0 || !call.reserve(count)) {
+        if (count <= 0 || !call.tryReserveResults(count)) {
             throw call.error("too many results to unpack");
         }
         for (int i = 0; i < count; i++) {
@@ -210,7 +214,7 @@ public final class BaseLibrary {
         var savedState = new ProtectedCallState(run, call.coroutine().top);
         LuaString source;
         try {
-            source = read(call, reader);
+            source = readChunk(call, reader);
         } catch (LuaError error) {
             savedState.restore();
             call.push(null);
@@ -221,7 +225,7 @@ public final class BaseLibrary {
     }
 
     /// Joins the strings that a function returns, until one is nil or empty.
-    private static LuaString read(HostCall call, LuaFunction reader) {
+    private static LuaString readChunk(HostCall call, LuaFunction reader) {
         var run = call.run();
         var text = new ByteArrayOutputStream();
         while (true) {
@@ -231,7 +235,7 @@ public final class BaseLibrary {
             }
             var bytes = LuaNumbers.asString(piece);
             if (bytes == null || bytes.length() == 0) {
-                run.hold(-(COPIES_OF_READ_TEXT - 1) * text.size()); // the result is compiled next
+                run.holdBytes(-(COPIES_OF_READ_TEXT - 1) * text.size()); // the result is compiled next
                 return LuaString.wrap(text.toByteArray());
             }
             run.chargeAndHold(COPIES_OF_READ_TEXT * bytes.length());
@@ -245,9 +249,9 @@ public final class BaseLibrary {
         run.charge(expectedBytes);
         CompilerMemoryCheck check = (bytes, newBytes) -> {
             if (bytes > expectedBytes) {
-                run.hold(bytes - newBytes);
+                run.holdBytes(bytes - newBytes);
                 run.charge(newBytes);
-                run.hold(newBytes - bytes);
+                run.holdBytes(newBytes - bytes);
             }
         };
         try {
@@ -279,7 +283,7 @@ public final class BaseLibrary {
 
     /// Calls the first argument in protected mode. Returns false after an error, which is then the second result.
     private static boolean callProtected(HostCall call) {
-        call.any(1);
+        call.requireArgument(1);
         var run = call.run();
         var coroutine = call.coroutine();
         int at = call.base();
@@ -288,18 +292,18 @@ public final class BaseLibrary {
         try {
             Interpreter.call(run, coroutine, at, Interpreter.ALL_RESULTS);
         } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
-            var value = savedState.translate(failure).value();
+            var value = savedState.toLuaError(failure).value();
             savedState.restore();
             coroutine.push(value);
             succeeded = false;
         }
         coroutine.stack[at - 1] = succeeded;
-        call.resultsFrom(at - 1);
+        call.setResultsFrom(at - 1);
         return succeeded;
     }
 
     private static void xpcall(HostCall call) {
-        var handler = call.any(2);
+        var handler = call.requireArgument(2);
         var run = call.run();
         var coroutine = call.coroutine();
         int at = call.base();
@@ -310,13 +314,13 @@ public final class BaseLibrary {
         try {
             Interpreter.call(run, coroutine, at + 2, Interpreter.ALL_RESULTS);
         } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
-            var value = callErrorHandler(run, savedState.translate(failure), handler);
+            var value = callErrorHandler(run, savedState.toLuaError(failure), handler);
             savedState.restore();
             coroutine.push(value);
             succeeded = false;
         }
         coroutine.stack[at + 1] = succeeded;
-        call.resultsFrom(at + 1);
+        call.setResultsFrom(at + 1);
     }
 
     /// Calls the error handler while the call stack of the error still exists. If the handler itself raises an error,
@@ -325,14 +329,14 @@ public final class BaseLibrary {
         var last = error;
         while (last.callsHandler()) {
             if (!(handler instanceof LuaFunction)) {
-                return LuaError.inHandler().value();
+                return LuaError.ofHandlerFailure().value();
             }
             try {
                 return Operations.callHandler(run, handler, last.value());
             } catch (LuaError another) {
                 last = run.chargeError(another);
             } catch (StackOverflowError _) {
-                return LuaError.inHandler().value();
+                return LuaError.ofHandlerFailure().value();
             }
         }
         return last.value();

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /// depth of this frame.
 final class CallFrame {
     /// Index of the function in the stack. It stays there until the results replace it.
-    int function;
+    int functionIndex;
     /// Index of the first register or argument.
     int base;
     /// Index after the last register.
@@ -16,7 +16,7 @@ final class CallFrame {
     /// How many results the caller wants, -1 for all.
     int wantedResults;
     /// Number of calls that were replaced by tail calls.
-    int tailCalls;
+    int tailCallCount;
     /// The code of the Lua function that is running; null for a host function.
     @Nullable
     Prototype prototype;
@@ -26,17 +26,17 @@ final class CallFrame {
     }
 
     /// `name:line: ` of the current instruction, or an empty text for a host function.
-    String position() {
-        return prototype == null ? "" : DebugInfo.position(prototype, pc - 1);
+    String sourcePosition() {
+        return prototype == null ? "" : DebugInfo.sourcePosition(prototype, pc - 1);
     }
 
     /// The name of the value in a register; null if unknown.
     DebugInfo.@Nullable Name variableName(int register) {
-        return prototype == null ? null : DebugInfo.variable(prototype, pc - 1, register);
+        return prototype == null ? null : DebugInfo.variableName(prototype, pc - 1, register);
     }
 
     /// The name of the function that the current instruction calls; null if unknown.
     DebugInfo.@Nullable Name calleeName() {
-        return prototype == null ? null : DebugInfo.callee(prototype, pc - 1);
+        return prototype == null ? null : DebugInfo.calleeName(prototype, pc - 1);
     }
 }

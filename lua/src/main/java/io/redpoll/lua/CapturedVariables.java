@@ -20,25 +20,25 @@ public final class CapturedVariables {
     private static final int OBJECTS_MAX = 1 << 14;
 
     private final List<LuaFunction> functions;
-    private final OptionalLong firstHash;
+    private final OptionalLong initialHash;
     private boolean hasChanged;
 
     public CapturedVariables(Collection<LuaFunction> functions) {
         this.functions = List.copyOf(functions);
-        firstHash = new Hash().of(this.functions);
-        hasChanged = firstHash.isEmpty();
+        initialHash = new Hash().of(this.functions);
+        hasChanged = initialHash.isEmpty();
     }
 
     /// Whether all values are as they were when this object was created. Visits all of them, until it has found a
     /// change for the first time; from then on, it returns false at once.
     public boolean areUnchanged() {
-        hasChanged = hasChanged || !new Hash().of(functions).equals(firstHash);
+        hasChanged = hasChanged || !new Hash().of(functions).equals(initialHash);
         return !hasChanged;
     }
 
     private static final class Hash {
         /// The odd number closest to 2^64 divided by the golden ratio.
-        private static final long FACTOR = 0x9e3779b97f4a7c15L;
+        private static final long HASH_MULTIPLIER = 0x9e3779b97f4a7c15L;
 
         private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         private final ArrayDeque<Object> pending = new ArrayDeque<>();
@@ -48,7 +48,7 @@ public final class CapturedVariables {
         /// Returns nothing if there are too many objects, or if one has state that is not visible here.
         OptionalLong of(List<LuaFunction> functions) {
             functions.forEach(this::add);
-            while (!pending.isEmpty() && !isFull()) {
+            while (!pending.isEmpty() && !hasTooManyObjects()) {
                 var next = pending.remove();
                 mix(System.identityHashCode(next));
                 if (next instanceof LuaClosure closure) {
@@ -63,23 +63,23 @@ public final class CapturedVariables {
                     }
                 }
             }
-            return isFull() || hasHiddenState ? OptionalLong.empty() : OptionalLong.of(hash);
+            return hasTooManyObjects() || hasHiddenState ? OptionalLong.empty() : OptionalLong.of(hash);
         }
 
-        private boolean isFull() {
+        private boolean hasTooManyObjects() {
             return seen.size() > OBJECTS_MAX;
         }
 
         private void add(@Nullable Object value) {
             mix(value instanceof Double number ? ~Double.doubleToLongBits(number) : System.identityHashCode(value));
-            hasHiddenState |= value instanceof HostFunction function && function.kept.length > 0;
-            if ((value instanceof LuaClosure || value instanceof LuaTable) && !isFull() && seen.add(value)) {
+            hasHiddenState |= value instanceof HostFunction function && function.capturedValues.length > 0;
+            if ((value instanceof LuaClosure || value instanceof LuaTable) && !hasTooManyObjects() && seen.add(value)) {
                 pending.add(value);
             }
         }
 
         private void mix(long bits) {
-            hash = Long.rotateLeft((hash ^ bits) * FACTOR, Integer.SIZE) + 1;
+            hash = Long.rotateLeft((hash ^ bits) * HASH_MULTIPLIER, Integer.SIZE) + 1;
         }
     }
 }

@@ -5,7 +5,7 @@ import java.util.Arrays;
 /// The instructions of one function while it is being compiled, and its jumps to unknown targets.
 ///
 /// Jumps to the same unknown target form a linked list, which uses their offset fields as links. A list is
-/// identified by the index of its first jump. [#lastJumps] has the index of its last jump, so that joining two
+/// identified by the index of its first jump. [#lastJumpOfList] has the index of its last jump, so that joining two
 /// lists takes constant time.
 final class CodeBuffer {
     static final int NO_JUMP = -1;
@@ -15,10 +15,10 @@ final class CodeBuffer {
     private int[] lines = new int[32];
 
     /// For the first jump of each list, the index of the last one.
-    private int[] lastJumps = new int[32];
+    private int[] lastJumpOfList = new int[32];
 
     private int pc;
-    private int lastTarget = -1;
+    private int lastJumpTarget = -1;
     /// The list of jumps whose target is the next instruction.
     private int pendingJumps = NO_JUMP;
 
@@ -28,22 +28,22 @@ final class CodeBuffer {
     }
 
     /// Number of instructions, which is the index of the next one.
-    int count() {
+    int instructionCount() {
         return pc;
     }
 
     /// The instructions so far, and the line of each.
-    int[] code() {
+    int[] copyCode() {
         return Arrays.copyOf(code, pc);
     }
 
-    int[] lines() {
+    int[] copyLines() {
         return Arrays.copyOf(lines, pc);
     }
 
     /// Whether the next instruction may be merged with the previous one, because no jump leads between them.
     boolean mayMerge() {
-        return pc > lastTarget;
+        return pc > lastJumpTarget;
     }
 
     void removeLast() {
@@ -51,29 +51,29 @@ final class CodeBuffer {
     }
 
     int emit(int instruction) throws LuaSyntaxError {
-        return emit(instruction, lexer.lastLine);
+        return emit(instruction, lexer.previousTokenLine);
     }
 
     private int emit(int instruction, int line) throws LuaSyntaxError {
-        patchList(pendingJumps, pc, Op.NO_REGISTER, pc);
+        patchJumpsWithValues(pendingJumps, pc, Op.NO_REGISTER, pc);
         pendingJumps = NO_JUMP;
         if (pc == code.length) {
-            lexer.charge(4L * Integer.BYTES * pc); // three arrays double, and one exists twice meanwhile
+            lexer.chargeMemory(4L * Integer.BYTES * pc); // three arrays double, and one exists twice meanwhile
             code = Arrays.copyOf(code, pc * 2);
             lines = Arrays.copyOf(lines, pc * 2);
-            lastJumps = Arrays.copyOf(lastJumps, pc * 2);
+            lastJumpOfList = Arrays.copyOf(lastJumpOfList, pc * 2);
         }
         code[pc] = instruction;
         lines[pc] = line;
-        lastJumps[pc] = pc;
+        lastJumpOfList[pc] = pc;
         return pc++;
     }
 
-    void fixLine(int line) {
+    void setLastLine(int line) {
         lines[pc - 1] = line;
     }
 
-    int at(int index) {
+    int instructionAt(int index) {
         return code[index];
     }
 
@@ -82,21 +82,21 @@ final class CodeBuffer {
     }
 
     /// Adds a jump to an unknown target.
-    int jump() throws LuaSyntaxError {
+    int emitJump() throws LuaSyntaxError {
         int pending = pendingJumps;
         pendingJumps = NO_JUMP;
-        int newJump = emit(Op.withJump(Op.JMP, NO_JUMP));
-        return join(newJump, pending);
+        int newJump = emit(Op.withJumpOffset(Op.JMP, NO_JUMP));
+        return joinJumpLists(newJump, pending);
     }
 
-    int conditionalJump(int operation, int a, int b, int c) throws LuaSyntaxError {
-        emit(Op.abc(operation, a, b, c));
-        return jump();
+    int emitConditionalJump(int operation, int a, int b, int c) throws LuaSyntaxError {
+        emit(Op.encodeAbc(operation, a, b, c));
+        return emitJump();
     }
 
     /// Makes the next instruction a target, so that it is not merged with the previous one.
-    int label() {
-        lastTarget = pc;
+    int markJumpTarget() {
+        lastJumpTarget = pc;
         return pc;
     }
 
@@ -105,11 +105,11 @@ final class CodeBuffer {
         if (Math.abs(offset) > Op.JUMP_MAX) {
             throw lexer.error("control structure too long");
         }
-        code[jump] = Op.withJump(code[jump], offset);
+        code[jump] = Op.withJumpOffset(code[jump], offset);
     }
 
     private int nextJump(int jump) {
-        int offset = Op.jump(code[jump]);
+        int offset = Op.jumpOffset(code[jump]);
         return offset == NO_JUMP ? NO_JUMP : jump + 1 + offset;
     }
 
@@ -120,8 +120,8 @@ final class CodeBuffer {
     }
 
     /// Whether any jump in the list produces no value, because its test is not a TESTSET.
-    boolean needsValue(int list) {
-        for (int jump = list; jump != NO_JUMP; jump = nextJump(jump)) {
+    boolean needsValue(int jumpList) {
+        for (int jump = jumpList; jump != NO_JUMP; jump = nextJump(jump)) {
             if (Op.of(code[controlInstruction(jump)]) != Op.TESTSET) {
                 return true;
             }
@@ -137,19 +137,19 @@ final class CodeBuffer {
         }
         code[at] = register != Op.NO_REGISTER && register != Op.b(instruction)
                 ? Op.withA(instruction, register)
-                : Op.abc(Op.TEST, Op.b(instruction), 0, Op.c(instruction));
+                : Op.encodeAbc(Op.TEST, Op.b(instruction), 0, Op.c(instruction));
         return true;
     }
 
-    void removeValues(int list) {
-        for (int jump = list; jump != NO_JUMP; jump = nextJump(jump)) {
+    void removeJumpValues(int jumpList) {
+        for (int jump = jumpList; jump != NO_JUMP; jump = nextJump(jump)) {
             patchTest(jump, Op.NO_REGISTER);
         }
     }
 
     /// Sets the targets of the jumps in a list. Jumps that produce a value store it in `register` and go to
     /// `withValue`; the others go to `withoutValue`.
-    void patchList(int list, int withValue, int register, int withoutValue) throws LuaSyntaxError {
+    void patchJumpsWithValues(int list, int withValue, int register, int withoutValue) throws LuaSyntaxError {
         int jump = list;
         while (jump != NO_JUMP) {
             int next = nextJump(jump);
@@ -158,29 +158,29 @@ final class CodeBuffer {
         }
     }
 
-    void patch(int list, int target) throws LuaSyntaxError {
+    void patchJumps(int list, int target) throws LuaSyntaxError {
         if (target == pc) {
             patchToHere(list);
         } else {
-            patchList(list, target, Op.NO_REGISTER, target);
+            patchJumpsWithValues(list, target, Op.NO_REGISTER, target);
         }
     }
 
-    void patchToHere(int list) throws LuaSyntaxError {
-        label();
-        pendingJumps = join(pendingJumps, list);
+    void patchToHere(int jumpList) throws LuaSyntaxError {
+        markJumpTarget();
+        pendingJumps = joinJumpLists(pendingJumps, jumpList);
     }
 
     /// Joins two lists.
-    int join(int first, int second) throws LuaSyntaxError {
+    int joinJumpLists(int first, int second) throws LuaSyntaxError {
         if (second == NO_JUMP) {
             return first;
         }
         if (first == NO_JUMP) {
             return second;
         }
-        setTarget(lastJumps[first], second);
-        lastJumps[first] = lastJumps[second];
+        setTarget(lastJumpOfList[first], second);
+        lastJumpOfList[first] = lastJumpOfList[second];
         return first;
     }
 }

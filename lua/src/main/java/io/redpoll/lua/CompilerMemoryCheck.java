@@ -7,5 +7,5 @@ public interface CompilerMemoryCheck {
     ///
     /// @param bytes the memory that the compiler will have, without the copies of the current token
     /// @param newBytes the part of it that is not allocated yet
-    void grows(long bytes, long newBytes);
+    void beforeGrowth(long bytes, long newBytes);
 }

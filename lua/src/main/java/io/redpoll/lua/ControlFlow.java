@@ -3,9 +3,9 @@ package io.redpoll.lua;
 import static io.redpoll.lua.JavaTypes.CD_COMPILED_FUNCTION;
 import static io.redpoll.lua.JavaTypes.CD_FRAME;
 import static io.redpoll.lua.JavaTypes.CD_RUN;
-import static io.redpoll.lua.RegisterCode.FRAME;
-import static io.redpoll.lua.RegisterCode.RUN;
-import static io.redpoll.lua.RegisterCode.number;
+import static io.redpoll.lua.RegisterCode.FRAME_LOCAL;
+import static io.redpoll.lua.RegisterCode.RUN_LOCAL;
+import static io.redpoll.lua.RegisterCode.numberLocal;
 import static java.lang.constant.ConstantDescs.CD_boolean;
 import static java.lang.constant.ConstantDescs.CD_int;
 import static java.lang.constant.ConstantDescs.CD_void;
@@ -31,19 +31,24 @@ final class ControlFlow {
     private final CodeBuilder bytecode;
     private final Label[] labels;
     /// The first and the last instruction that are translated.
-    private final int from;
+    private final int firstPc;
 
-    private final int to;
+    private final int lastPc;
 
     ControlFlow(
-            Prototype prototype, RegisterTypes types, RegisterCode registers, int from, int to, CodeBuilder builder) {
+            Prototype prototype,
+            RegisterTypes types,
+            RegisterCode registers,
+            int firstPc,
+            int lastPc,
+            CodeBuilder builder) {
         this.prototype = prototype;
         this.code = prototype.code;
         this.types = types;
         this.registers = registers;
         this.bytecode = builder;
-        this.from = from;
-        this.to = to;
+        this.firstPc = firstPc;
+        this.lastPc = lastPc;
         this.labels = new Label[code.length];
         for (int pc = 0; pc < code.length; pc++) {
             labels[pc] = builder.newLabel();
@@ -51,28 +56,28 @@ final class ControlFlow {
     }
 
     /// The target of a backward jump; NO_TARGET for any other instruction.
-    static int backTarget(int[] code, int pc) {
+    static int backwardJumpTarget(int[] code, int pc) {
         int operation = Op.of(code[pc]);
-        boolean isBack = (operation == Op.JMP || operation == Op.FORLOOP) && Op.jump(code[pc]) < 0;
-        return isBack ? pc + 1 + Op.jump(code[pc]) : NO_TARGET;
+        boolean isBack = (operation == Op.JMP || operation == Op.FORLOOP) && Op.jumpOffset(code[pc]) < 0;
+        return isBack ? pc + 1 + Op.jumpOffset(code[pc]) : NO_TARGET;
     }
 
     /// Emits the method's entry code. It jumps to the frame's current instruction, after loading the registers that
     /// hold numbers there into Java variables.
-    void enter() {
+    void emitEntry() {
         var cases = new ArrayList<SwitchCase>();
         var seenTargets = new BitSet();
-        for (int pc = from; pc <= to; pc = types.after(pc)) {
-            int target = types.isReached(pc) ? backTarget(code, pc) : NO_TARGET;
-            if (target >= from && !seenTargets.get(target)) {
+        for (int pc = firstPc; pc <= lastPc; pc = types.nextPc(pc)) {
+            int target = types.isReachable(pc) ? backwardJumpTarget(code, pc) : NO_TARGET;
+            if (target >= firstPc && !seenTargets.get(target)) {
                 seenTargets.set(target);
                 cases.add(SwitchCase.of(target, bytecode.newLabel()));
             }
         }
         var otherwise = bytecode.newLabel();
-        bytecode.aload(FRAME).getfield(CD_FRAME, "pc", CD_int).lookupswitch(otherwise, cases);
+        bytecode.aload(FRAME_LOCAL).getfield(CD_FRAME, "pc", CD_int).lookupswitch(otherwise, cases);
         bytecode.labelBinding(otherwise);
-        if (from == 0) {
+        if (firstPc == 0) {
             bytecode.goto_(labels[0]);
         } else {
             bytecode.loadConstant(Interpreter.ENTERED).ireturn();
@@ -84,7 +89,7 @@ final class ControlFlow {
                 if (types.isNumber(pc, register) && types.isLive(pc, register)) {
                     registers.loadSlot(register);
                     registers.unbox();
-                    bytecode.dstore(number(register));
+                    bytecode.dstore(numberLocal(register));
                 }
             }
             bytecode.goto_(labels[pc]);
@@ -97,62 +102,62 @@ final class ControlFlow {
     }
 
     /// Jumps to another instruction, after converting registers to the form that it expects.
-    void jump(int pc, int next) {
-        convert(pc, next);
+    void emitJump(int pc, int next) {
+        boxNumbersForNext(pc, next);
         if (next <= pc) {
-            bytecode.aload(RUN).invokevirtual(CD_RUN, "checkpoint", MethodTypeDesc.of(CD_void));
+            bytecode.aload(RUN_LOCAL).invokevirtual(CD_RUN, "checkpoint", MethodTypeDesc.of(CD_void));
         }
-        if (!isInside(next)) {
-            exit(next);
+        if (!isTranslated(next)) {
+            emitExitToInterpreter(next);
         } else if (next > pc) {
             bytecode.goto_(labels[next]);
         } else {
-            repeatUnlessPaused(next);
+            emitLoopBackUnlessPaused(next);
         }
     }
 
     /// A loop that keeps taking new branches makes the JVM compile its method repeatedly, which takes memory.
-    private void repeatUnlessPaused(int next) {
+    private void emitLoopBackUnlessPaused(int next) {
         bytecode.getstatic(CD_COMPILED_FUNCTION, "isPaused", CD_boolean).ifeq(labels[next]);
         for (int register = 0; register < prototype.stackSize; register++) {
             if (types.isNumber(next, register) && types.isLive(next, register)) {
                 registers.storeBoxed(register);
             }
         }
-        exit(next);
+        emitExitToInterpreter(next);
     }
 
     /// Stores numbers in the stack, if the next instruction expects them there.
-    void convert(int pc, int next) {
+    void boxNumbersForNext(int pc, int next) {
         var numbers = types.numbersAfter(pc, next);
         for (int register = numbers.nextSetBit(0); register >= 0; register = numbers.nextSetBit(register + 1)) {
-            if (types.isLive(next, register) && !(isInside(next) && types.isNumber(next, register))) {
+            if (types.isLive(next, register) && !(isTranslated(next) && types.isNumber(next, register))) {
                 registers.storeBoxed(register);
             }
         }
     }
 
     /// Returns to the interpreter; all registers are in the stack.
-    void exit(int next) {
+    void emitExitToInterpreter(int next) {
         registers.setPc(next - 1);
         bytecode.loadConstant(Interpreter.ENTERED).ireturn();
     }
 
-    boolean isInside(int pc) {
-        return pc >= from && pc <= to;
+    boolean isTranslated(int pc) {
+        return pc >= firstPc && pc <= lastPc;
     }
 
     /// Continues with the next instruction if the boolean on Java's stack is as expected, otherwise with the one after
     /// it.
-    void branch(int pc, boolean expected) {
+    void emitBranch(int pc, boolean expected) {
         var other = bytecode.newLabel();
-        jumpUnless(expected, other);
-        jump(pc, pc + 1);
+        emitJumpUnless(expected, other);
+        emitJump(pc, pc + 1);
         bytecode.labelBinding(other);
-        jump(pc, pc + 2);
+        emitJump(pc, pc + 2);
     }
 
-    void jumpUnless(boolean expected, Label target) {
+    void emitJumpUnless(boolean expected, Label target) {
         if (expected) {
             bytecode.ifeq(target);
         } else {

@@ -39,7 +39,7 @@ public final class Coroutine extends LuaObject {
 
     int top;
     CallFrame[] frames = new CallFrame[4];
-    int depth;
+    int callDepth;
     private int framesMax = FRAMES_MAX_AT_FIRST;
     private final ArrayList<Upvalue> openUpvalues = new ArrayList<>();
 
@@ -47,7 +47,7 @@ public final class Coroutine extends LuaObject {
     /// True from a call of `coroutine.yield` until control is back in the resumer.
     boolean isYielding;
     /// Stack index of the first value that the coroutine yielded or returned.
-    int resultsAt;
+    int firstResultIndex;
     /// Number of nested calls through Java when the coroutine was resumed. It can yield only at that depth.
     int javaCallDepthAtResume;
     /// The coroutine that resumed this one, as long as this one is not suspended; null for the main coroutine of a run.
@@ -71,27 +71,27 @@ public final class Coroutine extends LuaObject {
         run = owner;
     }
 
-    CallFrame frame() {
-        return frames[depth];
+    CallFrame currentFrame() {
+        return frames[callDepth];
     }
 
     /// `name:line: ` of the function this many levels above the innermost one, or an empty text if it is not a Lua
     /// function.
-    String position(int level) {
+    String sourcePosition(int level) {
         var frame = frameAt(level);
-        return frame == null ? "" : frame.position();
+        return frame == null ? "" : frame.sourcePosition();
     }
 
     /// The frame this many levels above the innermost call. Null if there is no such level, or if its function was
     /// replaced by a tail call.
     private @Nullable CallFrame frameAt(int level) {
         int left = level;
-        int at = depth;
+        int at = callDepth;
         for (; left > 0 && at > 0; at--) {
             left--;
             var frame = frames[at];
             if (frame.isLua()) {
-                left -= frame.tailCalls;
+                left -= frame.tailCallCount;
             }
         }
         return left == 0 && at > 0 ? frames[at] : null;
@@ -99,14 +99,14 @@ public final class Coroutine extends LuaObject {
 
     /// The name by which the innermost function was called; null if unknown.
     DebugInfo.@Nullable Name calleeName() {
-        if (depth < 2 || (frame().isLua() && frame().tailCalls > 0)) {
+        if (callDepth < 2 || (currentFrame().isLua() && currentFrame().tailCallCount > 0)) {
             return null;
         }
-        return frames[depth - 1].calleeName();
+        return frames[callDepth - 1].calleeName();
     }
 
     /// Makes room for this many more values on the stack.
-    void reserve(int count) {
+    void reserveStack(int count) {
         if (top + count > stack.length) {
             int size = Math.max(top + count + 16, stack.length * 2);
             run().charge((long) (size - stack.length) * SLOT_BYTES);
@@ -118,13 +118,13 @@ public final class Coroutine extends LuaObject {
 
     void push(@Nullable Object value) {
         if (top == stack.length) {
-            reserve(1);
+            reserveStack(1);
         }
         stack[top++] = value;
     }
 
     CallFrame pushFrame() {
-        int next = depth + 1;
+        int next = callDepth + 1;
         if (next >= frames.length || next >= framesMax) {
             growFrames(next);
         }
@@ -133,14 +133,14 @@ public final class Coroutine extends LuaObject {
             frame = new CallFrame();
             frames[next] = frame;
         }
-        depth = next;
+        callDepth = next;
         return frame;
     }
 
     private void growFrames(int next) {
         if (next >= framesMax) {
             if (framesMax == FRAMES_MAX_IN_OVERFLOW) {
-                throw LuaError.inHandler();
+                throw LuaError.ofHandlerFailure();
             }
             framesMax = FRAMES_MAX_IN_OVERFLOW;
             throw run().error("stack overflow");
@@ -154,14 +154,14 @@ public final class Coroutine extends LuaObject {
     /// Returns to an earlier depth after an error.
     void unwind(int toDepth, int toTop) {
         closeUpvalues(toTop);
-        depth = toDepth;
+        callDepth = toDepth;
         top = toTop;
         if (framesMax == FRAMES_MAX_IN_OVERFLOW) {
             framesMax = FRAMES_MAX;
         }
     }
 
-    Upvalue openUpvalue(int index) {
+    Upvalue findOrCreateUpvalue(int index) {
         int at = openUpvalues.size();
         while (at > 0 && openUpvalues.get(at - 1).index() >= index) {
             at--;
@@ -189,14 +189,14 @@ public final class Coroutine extends LuaObject {
 
     /// Clears the stack above the top and the frames of ended calls, so that their values can be garbage-collected.
     private void clearUnused() {
-        int used = Math.max(top, depth > 0 ? frames[depth].top : 0);
-        for (int i = 1; i < depth; i++) {
+        int used = Math.max(top, callDepth > 0 ? frames[callDepth].top : 0);
+        for (int i = 1; i < callDepth; i++) {
             used = Math.max(used, frames[i].top);
         }
         if (used < stack.length) {
             Arrays.fill(stack, used, stack.length, null);
         }
-        for (int i = depth + 1; i < frames.length && frames[i] != null; i++) {
+        for (int i = callDepth + 1; i < frames.length && frames[i] != null; i++) {
             frames[i].prototype = null;
         }
     }
@@ -213,14 +213,14 @@ public final class Coroutine extends LuaObject {
 
     @Override
     void countSize(LiveMemory memory) {
-        memory.addSlots(stackBytes());
+        memory.addTableOrStackBytes(stackBytes());
     }
 
     @Override
     void countReferences(LiveMemory memory) {
         clearUnused();
         for (var value : stack) {
-            memory.reach(value);
+            memory.countValue(value);
         }
     }
 }

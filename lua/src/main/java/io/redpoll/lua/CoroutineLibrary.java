@@ -27,7 +27,7 @@ final class CoroutineLibrary {
         return coroutine;
     }
 
-    private static Coroutine coroutine(HostCall call) {
+    private static Coroutine coroutineArgument(HostCall call) {
         if (call.at(1) instanceof Coroutine coroutine) {
             return coroutine;
         }
@@ -35,10 +35,10 @@ final class CoroutineLibrary {
     }
 
     private static void resume(HostCall call) {
-        var coroutine = coroutine(call);
+        var coroutine = coroutineArgument(call);
         boolean succeeded = resume(call, coroutine, 2);
-        call.coroutine().stack[call.firstResult() - 1] = succeeded;
-        call.resultsFrom(call.firstResult() - 1);
+        call.coroutine().stack[call.firstResultIndex() - 1] = succeeded;
+        call.setResultsFrom(call.firstResultIndex() - 1);
     }
 
     /// Resumes a coroutine, passing it the arguments from number `firstArgument` on. Its results, or its error, become
@@ -49,8 +49,8 @@ final class CoroutineLibrary {
         int count = Math.max(from.top - argumentsAt, 0);
         if (coroutine.status != Coroutine.Status.SUSPENDED) {
             from.push(null);
-            call.resultsFrom(from.top);
-            from.push(call.run().string("cannot resume " + statusOf(coroutine) + " coroutine"));
+            call.setResultsFrom(from.top);
+            from.push(call.run().newString("cannot resume " + statusOf(coroutine) + " coroutine"));
             return false;
         }
         if (coroutine.top + count > LuaRun.HOST_STACK_MAX) {
@@ -59,7 +59,7 @@ final class CoroutineLibrary {
         boolean succeeded;
         coroutine.setRun(call.run());
         try {
-            coroutine.reserve(count);
+            coroutine.reserveStack(count);
             System.arraycopy(from.stack, argumentsAt, coroutine.stack, coroutine.top, count);
             coroutine.top += count;
             succeeded = run(call.run(), from, coroutine, count);
@@ -67,10 +67,10 @@ final class CoroutineLibrary {
             coroutine.setRun(null);
         }
         from.push(null);
-        call.resultsFrom(from.top);
-        int first = succeeded ? coroutine.resultsAt : coroutine.top - 1;
+        call.setResultsFrom(from.top);
+        int first = succeeded ? coroutine.firstResultIndex : coroutine.top - 1;
         int results = coroutine.top - first;
-        from.reserve(results);
+        from.reserveStack(results);
         System.arraycopy(coroutine.stack, first, from.stack, from.top, results);
         from.top += results;
         coroutine.top = first;
@@ -78,23 +78,23 @@ final class CoroutineLibrary {
     }
 
     /// Runs a coroutine until it yields or ends. Returns false after an error, which is then on top of its stack.
-    private static boolean run(LuaRun run, Coroutine from, Coroutine coroutine, int argumentCount) {
-        var savedState = new ProtectedCallState(run, from.top);
+    private static boolean run(LuaRun run, Coroutine resumer, Coroutine coroutine, int argumentCount) {
+        var savedState = new ProtectedCallState(run, resumer.top);
         boolean succeeded = true;
-        from.status = Coroutine.Status.NORMAL;
+        resumer.status = Coroutine.Status.NORMAL;
         coroutine.status = Coroutine.Status.RUNNING;
-        coroutine.resumer = from;
+        coroutine.resumer = resumer;
         try {
             if (run.javaCallDepth >= LuaRun.JAVA_CALL_DEPTH_MAX) {
                 throw new LuaError("C stack overflow");
             }
             coroutine.javaCallDepthAtResume = ++run.javaCallDepth;
-            run.current = coroutine;
+            run.currentCoroutine = coroutine;
             Interpreter.resume(run, coroutine, argumentCount);
             run.javaCallDepth--;
             coroutine.status = coroutine.isYielding ? Coroutine.Status.SUSPENDED : Coroutine.Status.DEAD;
         } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
-            var value = savedState.translate(failure).value();
+            var value = savedState.toLuaError(failure).value();
             coroutine.status = Coroutine.Status.DEAD;
             coroutine.unwind(0, 1);
             coroutine.push(value);
@@ -108,8 +108,8 @@ final class CoroutineLibrary {
             coroutine.isYielding = false;
             coroutine.resumer = null;
         }
-        run.current = from;
-        from.status = Coroutine.Status.RUNNING;
+        run.currentCoroutine = resumer;
+        resumer.status = Coroutine.Status.RUNNING;
         return succeeded;
     }
 
@@ -119,7 +119,7 @@ final class CoroutineLibrary {
             throw call.run().error("attempt to yield across metamethod/C-call boundary");
         }
         coroutine.isYielding = true;
-        coroutine.resultsAt = call.base();
+        coroutine.firstResultIndex = call.base();
     }
 
     private static void running(HostCall call) {
@@ -128,7 +128,7 @@ final class CoroutineLibrary {
     }
 
     private static void status(HostCall call) {
-        call.push(call.run().string(statusOf(coroutine(call))));
+        call.push(call.run().newString(statusOf(coroutineArgument(call))));
     }
 
     private static String statusOf(Coroutine coroutine) {
@@ -139,13 +139,13 @@ final class CoroutineLibrary {
         var coroutine = create(call);
         HostFunction.Body resumption = inner -> {
             if (!resume(inner, coroutine, 1)) {
-                var value = inner.coroutine().stack[inner.firstResult()];
+                var value = inner.coroutine().stack[inner.firstResultIndex()];
                 var text = LuaNumbers.asString(value);
                 throw text == null ? new LuaError(value) : inner.error(text);
             }
         };
         var wrapper = new HostFunction(resumption, coroutine);
         call.push(wrapper);
-        call.run().charge(wrapper.bytes());
+        call.run().charge(wrapper.heapBytes());
     }
 }

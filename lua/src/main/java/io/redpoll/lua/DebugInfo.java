@@ -20,14 +20,14 @@ final class DebugInfo {
     private DebugInfo() {}
 
     /// `name:line: ` of an instruction.
-    static String position(Prototype prototype, int pc) {
-        return shortSource(prototype.source, SOURCE_CHARACTERS_MAX) + ":" + prototype.lines[pc] + ": ";
+    static String sourcePosition(Prototype prototype, int pc) {
+        return shortSource(prototype.chunkName, SOURCE_CHARACTERS_MAX) + ":" + prototype.lines[pc] + ": ";
     }
 
     /// The name of a chunk in messages: the text after `@` or `=`, otherwise the first line of the source in brackets.
     static String shortSource(LuaString source, int charactersMax) {
         byte[] bytes = source.bytes();
-        String text = LuaNumbers.text(bytes, 0, Math.min(bytes.length, charactersMax));
+        String text = LuaNumbers.latin1Text(bytes, 0, Math.min(bytes.length, charactersMax));
         text = text.split("\0", 2)[0]; // as in C
         if (text.startsWith("=")) {
             return text.substring(1);
@@ -36,7 +36,7 @@ final class DebugInfo {
             int room = charactersMax - " '...' ".length() - 1;
             String name = text.substring(1);
             int length = text.length() < charactersMax ? text.length() : bytes.length;
-            return name.length() > room ? "..." + LuaNumbers.text(bytes, length - room, length) : name;
+            return name.length() > room ? "..." + LuaNumbers.latin1Text(bytes, length - room, length) : name;
         }
         int end = 0;
         while (end < text.length() && text.charAt(end) != '\n' && text.charAt(end) != '\r') {
@@ -67,24 +67,25 @@ final class DebugInfo {
     }
 
     /// The name of the function that the instruction at `pc` calls; null if unknown.
-    static @Nullable Name callee(Prototype prototype, int pc) {
+    static @Nullable Name calleeName(Prototype prototype, int pc) {
         int instruction = prototype.code[pc];
         return switch (Op.of(instruction)) {
-            case Op.CALL, Op.TAILCALL, Op.TFORLOOP -> variable(prototype, pc, Op.a(instruction));
+            case Op.CALL, Op.TAILCALL, Op.TFORLOOP -> variableName(prototype, pc, Op.a(instruction));
             default -> null;
         };
     }
 
     /// The name of the value that a register holds at an instruction; null if unknown.
-    static @Nullable Name variable(Prototype prototype, int pc, int register) {
+    static @Nullable Name variableName(Prototype prototype, int pc, int register) {
         var local = prototype.localName(register + 1, pc);
         if (local != null) {
             return new Name("local", local);
         }
-        int instruction = prototype.code[setterOf(prototype, pc, register)];
+        int instruction = prototype.code[lastSetterPc(prototype, pc, register)];
         return switch (Op.of(instruction)) {
-            case Op.GETGLOBAL -> new Name("global", constantName(prototype, Op.bx(instruction) + Op.CONSTANT));
-            case Op.MOVE -> Op.b(instruction) < Op.a(instruction) ? variable(prototype, pc, Op.b(instruction)) : null;
+            case Op.GETGLOBAL -> new Name("global", constantName(prototype, Op.bx(instruction) + Op.FIRST_CONSTANT));
+            case Op.MOVE ->
+                Op.b(instruction) < Op.a(instruction) ? variableName(prototype, pc, Op.b(instruction)) : null;
             case Op.GETTABLE -> new Name("field", constantName(prototype, Op.c(instruction)));
             case Op.GETUPVAL -> new Name("upvalue", prototype.upvalueNames[Op.b(instruction)]);
             case Op.SELF -> new Name("method", constantName(prototype, Op.c(instruction)));
@@ -93,14 +94,15 @@ final class DebugInfo {
     }
 
     private static LuaString constantName(Prototype prototype, int operand) {
-        return operand >= Op.CONSTANT && prototype.constants[operand - Op.CONSTANT] instanceof LuaString text
+        return operand >= Op.FIRST_CONSTANT
+                        && prototype.constants[operand - Op.FIRST_CONSTANT] instanceof LuaString text
                 ? text
                 : LuaString.of("?");
     }
 
     /// The last instruction before `pcEnd` that has set a register. Forward jumps are followed unless they pass
     /// `pcEnd`. If there is none, the function's last instruction, which is a return.
-    private static int setterOf(Prototype prototype, int pcEnd, int register) {
+    private static int lastSetterPc(Prototype prototype, int pcEnd, int register) {
         int[] code = prototype.code;
         int last = code.length - 1;
         for (int pc = 0; pc < pcEnd; pc++) {
@@ -116,13 +118,13 @@ final class DebugInfo {
                 case Op.TFORLOOP -> last = register >= a + 2 ? pc : last;
                 case Op.CALL, Op.TAILCALL -> last = register >= a ? pc : last;
                 case Op.JMP, Op.FORLOOP, Op.FORPREP -> {
-                    int target = pc + 1 + Op.jump(instruction);
+                    int target = pc + 1 + Op.jumpOffset(instruction);
                     if (pc < target && target <= pcEnd) {
                         pc = target - 1;
                     }
                 }
                 case Op.SETLIST -> pc += Op.c(instruction) == 0 ? 1 : 0;
-                case Op.CLOSURE -> pc += prototype.functions[Op.bx(instruction)].upvalueNames.length;
+                case Op.CLOSURE -> pc += prototype.nestedFunctions[Op.bx(instruction)].upvalueNames.length;
                 default -> {}
             }
         }

@@ -12,28 +12,28 @@ import java.nio.charset.StandardCharsets;
 /// Up to 15 digits can be computed from the shortest decimal that parses to the same number: it is so close that both
 /// are rounded in the same way, unless the removed part is exactly a 5. Everything else is computed exactly.
 public final class DecimalDigits {
-    private static final int SHORT_DIGITS_MAX = 15;
+    private static final int FAST_PATH_DIGITS_MAX = 15;
     /// Numbers with a smaller decimal exponent may be subnormal, and so have less precision.
     private static final int NORMAL_POINT_MIN = -300;
-    private static final long WHOLE_MAX = 1_000_000_000_000_000L;
+    private static final long WHOLE_NUMBER_MAX = 1_000_000_000_000_000L;
 
     private byte[] digits;
     private int count;
-    private int point;
+    private int pointPosition;
 
-    private DecimalDigits(byte[] digits, int count, int point) {
+    private DecimalDigits(byte[] digits, int count, int pointPosition) {
         this.digits = digits;
         this.count = count;
-        this.point = point;
-        dropZeros();
+        this.pointPosition = pointPosition;
+        dropTrailingZeros();
     }
 
     /// Rounds to at most this many digits, at least one.
-    public static DecimalDigits significant(double magnitude, int digitCount) {
+    public static DecimalDigits roundToSignificant(double magnitude, int digitCount) {
         if (magnitude == 0) {
             return new DecimalDigits(new byte[0], 0, 1);
         }
-        if (digitCount <= SHORT_DIGITS_MAX) {
+        if (digitCount <= FAST_PATH_DIGITS_MAX) {
             var shortest = shortestDigits(magnitude);
             if (shortest.tryRound(digitCount, isWhole(magnitude))) {
                 return shortest;
@@ -43,21 +43,21 @@ public final class DecimalDigits {
     }
 
     /// Rounds to this many decimal places.
-    public static DecimalDigits places(double magnitude, int places) {
+    public static DecimalDigits roundToPlaces(double magnitude, int places) {
         if (magnitude == 0) {
             return new DecimalDigits(new byte[0], 0, 1);
         }
         var shortest = shortestDigits(magnitude);
-        int digitCount = shortest.point + places;
+        int digitCount = shortest.pointPosition + places;
         boolean isWhole = isWhole(magnitude);
-        if ((isWhole || digitCount <= SHORT_DIGITS_MAX) && shortest.tryRound(digitCount, isWhole)) {
+        if ((isWhole || digitCount <= FAST_PATH_DIGITS_MAX) && shortest.tryRound(digitCount, isWhole)) {
             return shortest;
         }
         return of(new BigDecimal(magnitude).setScale(places, RoundingMode.HALF_EVEN));
     }
 
     private static boolean isWhole(double magnitude) {
-        return magnitude < WHOLE_MAX && magnitude == (long) magnitude;
+        return magnitude < WHOLE_NUMBER_MAX && magnitude == (long) magnitude;
     }
 
     private static DecimalDigits of(BigDecimal value) {
@@ -97,7 +97,7 @@ public final class DecimalDigits {
 
     /// Rounds to this many digits. Returns false if the available digits are not enough to decide how to round.
     private boolean tryRound(int digitCount, boolean isExact) {
-        if (!isExact && point < NORMAL_POINT_MIN) {
+        if (!isExact && pointPosition < NORMAL_POINT_MIN) {
             return false;
         }
         if (digitCount >= count) {
@@ -117,7 +117,7 @@ public final class DecimalDigits {
         if (roundsUp) {
             increment();
         }
-        dropZeros();
+        dropTrailingZeros();
         return true;
     }
 
@@ -131,10 +131,10 @@ public final class DecimalDigits {
         }
         digits[0] = '1';
         count = 1;
-        point++;
+        pointPosition++;
     }
 
-    private void dropZeros() {
+    private void dropTrailingZeros() {
         while (count > 0 && digits[count - 1] == '0') {
             count--;
         }
@@ -145,12 +145,12 @@ public final class DecimalDigits {
     }
 
     /// Number of digits before the point; zero or negative if zeros follow the point.
-    public int point() {
-        return point;
+    public int pointPosition() {
+        return pointPosition;
     }
 
     /// The digit at a zero-based index, as an ASCII character; `'0'` if there is no digit at this index.
-    public byte at(int index) {
+    public byte digitAt(int index) {
         return index >= 0 && index < count ? digits[index] : (byte) '0';
     }
 }

@@ -32,37 +32,37 @@ final class Expression {
     }
 
     Kind kind = Kind.VOID;
-    int info;
-    int aux;
+    int registerOrIndex;
+    int keyOperand;
     double number;
     /// The lists of jumps that leave the expression when it is true, and when it is false.
-    int whenTrue = CodeBuffer.NO_JUMP;
+    int trueJumps = CodeBuffer.NO_JUMP;
 
-    int whenFalse = CodeBuffer.NO_JUMP;
+    int falseJumps = CodeBuffer.NO_JUMP;
 
-    Expression set(Kind newKind, int newInfo) {
+    Expression set(Kind newKind, int newRegisterOrIndex) {
         kind = newKind;
-        info = newInfo;
-        whenTrue = CodeBuffer.NO_JUMP;
-        whenFalse = CodeBuffer.NO_JUMP;
+        registerOrIndex = newRegisterOrIndex;
+        trueJumps = CodeBuffer.NO_JUMP;
+        falseJumps = CodeBuffer.NO_JUMP;
         return this;
     }
 
     void set(Expression other) {
         kind = other.kind;
-        info = other.info;
-        aux = other.aux;
+        registerOrIndex = other.registerOrIndex;
+        keyOperand = other.keyOperand;
         number = other.number;
-        whenTrue = other.whenTrue;
-        whenFalse = other.whenFalse;
+        trueJumps = other.trueJumps;
+        falseJumps = other.falseJumps;
     }
 
     boolean hasJumps() {
-        return whenTrue != whenFalse;
+        return trueJumps != falseJumps;
     }
 
     boolean isNumeral() {
-        return kind == Kind.NUMBER && whenTrue == CodeBuffer.NO_JUMP && whenFalse == CodeBuffer.NO_JUMP;
+        return kind == Kind.NUMBER && trueJumps == CodeBuffer.NO_JUMP && falseJumps == CodeBuffer.NO_JUMP;
     }
 
     boolean hasManyResults() {

@@ -15,70 +15,70 @@ final class ExpressionParser {
         this.function = function;
     }
 
-    Expression expression() throws LuaSyntaxError {
+    Expression parseExpression() throws LuaSyntaxError {
         var e = new Expression();
-        expression(e);
+        parseExpression(e);
         return e;
     }
 
-    void expression(Expression e) throws LuaSyntaxError {
-        subexpression(e, 0);
+    void parseExpression(Expression e) throws LuaSyntaxError {
+        parseSubexpression(e, 0);
     }
 
     /// Parses a list of expressions and returns their number. The code of the last expression is not complete yet.
-    int expressions(Expression last) throws LuaSyntaxError {
+    int parseExpressionList(Expression last) throws LuaSyntaxError {
         int count = 1;
-        expression(last);
-        while (tokens.testNext(',')) {
+        parseExpression(last);
+        while (tokens.skipIf(',')) {
             function.toNextRegister(last);
             last.set(Kind.VOID, 0);
-            expression(last);
+            parseExpression(last);
             count++;
         }
         return count;
     }
 
-    /// Parses an expression as long as its binary operators have a higher precedence than `limit`. Returns the first
-    /// operator that does not, or null if no operator follows.
-    private @Nullable Operator subexpression(Expression e, int limit) throws LuaSyntaxError {
+    /// Parses an expression as long as its binary operators have a higher precedence than `priorityLimit`. Returns
+    /// the first operator that does not, or null if no operator follows.
+    private @Nullable Operator parseSubexpression(Expression e, int priorityLimit) throws LuaSyntaxError {
         tokens.enterLevel();
         switch (lexer.token) {
             case Token.NOT -> {
-                operand(e);
-                function.not(e);
+                parseUnaryOperand(e);
+                function.emitNot(e);
             }
             case '-' -> {
-                operand(e);
+                parseUnaryOperand(e);
                 function.negate(e);
             }
             case '#' -> {
-                operand(e);
+                parseUnaryOperand(e);
                 function.length(e);
             }
-            default -> simpleExpression(e);
+            default -> parseSimpleExpression(e);
         }
         var operator = Operator.of(lexer.token);
-        while (operator != null && operator.leftPriority > limit) {
-            lexer.next();
-            function.infix(operator, e);
+        while (operator != null && operator.leftPriority > priorityLimit) {
+            lexer.nextToken();
+            function.prepareLeftOperand(operator, e);
             var right = new Expression();
-            var next = subexpression(right, operator.rightPriority);
-            function.postfix(operator, e, right);
+            var next = parseSubexpression(right, operator.rightPriority);
+            function.emitBinaryOperator(operator, e, right);
             operator = next;
         }
         tokens.leaveLevel();
         return operator;
     }
 
-    private void operand(Expression e) throws LuaSyntaxError {
-        lexer.next();
-        subexpression(e, Operator.UNARY_PRIORITY);
+    private void parseUnaryOperand(Expression e) throws LuaSyntaxError {
+        lexer.nextToken();
+        parseSubexpression(e, Operator.UNARY_PRIORITY);
     }
 
-    private void simpleExpression(Expression e) throws LuaSyntaxError {
+    private void parseSimpleExpression(Expression e) throws LuaSyntaxError {
         switch (lexer.token) {
-            case Token.NUMBER -> e.set(Kind.NUMBER, 0).number = lexer.number;
-            case Token.STRING -> e.set(Kind.CONSTANT, function.constant(lexer.string));
+            case Token.NUMBER -> e.set(Kind.NUMBER, 0).number = lexer.tokenNumber;
+            case Token.STRING -> e.set(Kind.CONSTANT, function.addConstant(lexer.tokenString));
             case Token.NIL -> e.set(Kind.NIL, 0);
             case Token.TRUE -> e.set(Kind.TRUE, 0);
             case Token.FALSE -> e.set(Kind.FALSE, 0);
@@ -86,43 +86,43 @@ final class ExpressionParser {
                 if (!function.isVararg) {
                     throw lexer.error("cannot use '...' outside a vararg function");
                 }
-                function.needsArg = false;
-                e.set(Kind.VARARG, function.code.emit(Op.abc(Op.VARARG, 0, 1, 0)));
+                function.needsArgTable = false;
+                e.set(Kind.VARARG, function.code.emit(Op.encodeAbc(Op.VARARG, 0, 1, 0)));
             }
             case '{' -> {
                 new TableParser(lexer, tokens, function, this).parse(e);
                 return;
             }
             case Token.FUNCTION -> {
-                lexer.next();
-                Parser.function(lexer, tokens, function, e, false, lexer.line);
+                lexer.nextToken();
+                Parser.parseNestedFunction(lexer, tokens, function, e, false, lexer.line);
                 return;
             }
             default -> {
-                primaryExpression(e);
+                parsePrimaryExpression(e);
                 return;
             }
         }
-        lexer.next();
+        lexer.nextToken();
     }
 
-    void primaryExpression(Expression e) throws LuaSyntaxError {
-        prefixExpression(e);
+    void parsePrimaryExpression(Expression e) throws LuaSyntaxError {
+        parsePrefixExpression(e);
         while (true) {
             switch (lexer.token) {
                 case '.' -> field(e);
                 case '[' -> {
                     function.toAnyRegister(e);
-                    function.indexed(e, bracketedKey());
+                    function.makeIndexed(e, parseBracketedKey());
                 }
                 case ':' -> {
-                    lexer.next();
-                    function.self(e, nameAsKey());
-                    arguments(e);
+                    lexer.nextToken();
+                    function.emitMethodLookup(e, parseNameAsKey());
+                    parseCallArguments(e);
                 }
                 case '(', Token.STRING, '{' -> {
                     function.toNextRegister(e);
-                    arguments(e);
+                    parseCallArguments(e);
                 }
                 default -> {
                     return;
@@ -131,68 +131,68 @@ final class ExpressionParser {
         }
     }
 
-    private void prefixExpression(Expression e) throws LuaSyntaxError {
+    private void parsePrefixExpression(Expression e) throws LuaSyntaxError {
         switch (lexer.token) {
             case '(' -> {
                 int line = lexer.line;
-                lexer.next();
-                expression(e);
-                tokens.checkMatch(')', '(', line);
-                function.discharge(e);
+                lexer.nextToken();
+                parseExpression(e);
+                tokens.expectClosing(')', '(', line);
+                function.emitVariableRead(e);
             }
-            case Token.NAME -> singleVariable(e);
+            case Token.NAME -> parseVariable(e);
             default -> throw lexer.error("unexpected symbol");
         }
     }
 
-    void singleVariable(Expression e) throws LuaSyntaxError {
-        var found = tokens.checkName();
-        if (!function.find(found, e, true)) {
-            e.set(Kind.GLOBAL, function.constant(found));
+    void parseVariable(Expression e) throws LuaSyntaxError {
+        var found = tokens.expectName();
+        if (!function.resolveVariable(found, e, true)) {
+            e.set(Kind.GLOBAL, function.addConstant(found));
         }
     }
 
     void field(Expression e) throws LuaSyntaxError {
         function.toAnyRegister(e);
-        lexer.next();
-        function.indexed(e, nameAsKey());
+        lexer.nextToken();
+        function.makeIndexed(e, parseNameAsKey());
     }
 
-    Expression nameAsKey() throws LuaSyntaxError {
-        return new Expression().set(Kind.CONSTANT, function.constant(tokens.checkName()));
+    Expression parseNameAsKey() throws LuaSyntaxError {
+        return new Expression().set(Kind.CONSTANT, function.addConstant(tokens.expectName()));
     }
 
-    Expression bracketedKey() throws LuaSyntaxError {
-        lexer.next();
-        var key = expression();
+    Expression parseBracketedKey() throws LuaSyntaxError {
+        lexer.nextToken();
+        var key = parseExpression();
         function.toValue(key);
-        tokens.checkNext(']');
+        tokens.expectAndSkip(']');
         return key;
     }
 
-    private void arguments(Expression callee) throws LuaSyntaxError {
+    private void parseCallArguments(Expression callee) throws LuaSyntaxError {
         var last = new Expression();
         int line = lexer.line;
         switch (lexer.token) {
             case '(' -> {
-                if (line != lexer.lastLine) {
+                if (line != lexer.previousTokenLine) {
                     throw lexer.error("ambiguous syntax (function call x new statement)");
                 }
-                lexer.next();
+                lexer.nextToken();
                 if (lexer.token != ')') {
-                    expressions(last);
-                    function.setResults(last, FunctionBuilder.ALL_RESULTS);
+                    parseExpressionList(last);
+                    function.setResultCount(last, FunctionBuilder.ALL_RESULTS);
                 }
-                tokens.checkMatch(')', '(', line);
+                tokens.expectClosing(')', '(', line);
             }
             case '{' -> new TableParser(lexer, tokens, function, this).parse(last);
             case Token.STRING -> {
-                last.set(Kind.CONSTANT, function.constant(lexer.string));
-                lexer.next();
+                last.set(Kind.CONSTANT, function.addConstant(lexer.tokenString));
+                lexer.nextToken();
             }
             default -> throw lexer.error("function arguments expected");
         }
-        int base = callee.info;
+        int base = callee.registerOrIndex;
         int count;
         if (last.hasManyResults()) {
             count = FunctionBuilder.ALL_RESULTS;
@@ -200,10 +200,10 @@ final class ExpressionParser {
             if (last.kind != Kind.VOID) {
                 function.toNextRegister(last);
             }
-            count = function.freeRegister - (base + 1);
+            count = function.firstFreeRegister - (base + 1);
         }
-        callee.set(Kind.CALL, function.code.emit(Op.abc(Op.CALL, base, count + 1, 2)));
-        function.code.fixLine(line);
-        function.freeRegister = base + 1;
+        callee.set(Kind.CALL, function.code.emit(Op.encodeAbc(Op.CALL, base, count + 1, 2)));
+        function.code.setLastLine(line);
+        function.firstFreeRegister = base + 1;
     }
 }

@@ -12,8 +12,8 @@ final class FunctionBuilder {
     static final int ALL_RESULTS = -1;
     static final int UPVALUES_MAX = 60;
     private static final int LOCALS_MAX = 200;
-    private static final int STACK_MAX = 250;
-    private static final int LIST_FLUSH = 50;
+    private static final int REGISTERS_MAX = 250;
+    private static final int ITEMS_PER_SETLIST = 50;
     private static final int GLOBAL = -1;
     private static final Prototype[] NO_FUNCTIONS = {};
 
@@ -21,14 +21,14 @@ final class FunctionBuilder {
     static final class Block {
         final @Nullable Block enclosing;
         final boolean isLoop;
-        final int activeCount;
-        int breaks = CodeBuffer.NO_JUMP;
-        boolean hasCaptured;
+        final int activeLocalCount;
+        int breakJumps = CodeBuffer.NO_JUMP;
+        boolean hasCapturedLocals;
 
-        Block(@Nullable Block enclosing, boolean isLoop, int activeCount) {
+        Block(@Nullable Block enclosing, boolean isLoop, int activeLocalCount) {
             this.enclosing = enclosing;
             this.isLoop = isLoop;
-            this.activeCount = activeCount;
+            this.activeLocalCount = activeLocalCount;
         }
     }
 
@@ -38,8 +38,8 @@ final class FunctionBuilder {
     /// A local variable and the range of instructions in which it exists, as far as it is known.
     private static final class Variable {
         final LuaString name;
-        int from;
-        int to;
+        int startPc;
+        int endPc;
 
         Variable(LuaString name) {
             this.name = name;
@@ -52,33 +52,33 @@ final class FunctionBuilder {
     final int lineDefined;
     int parameterCount;
     boolean isVararg;
-    boolean hasArg;
-    boolean needsArg;
+    boolean declaresArgLocal;
+    boolean needsArgTable;
 
     final CodeBuffer code;
 
     private final ArrayList<@Nullable Object> constants = new ArrayList<>();
-    private final HashMap<Object, Integer> constantIndex = new HashMap<>();
+    private final HashMap<Object, Integer> indexByConstant = new HashMap<>();
 
     /// Apart from the strings, because a map searches colliding keys quickly only if it can compare them.
-    private final HashMap<Object, Integer> numberIndex = new HashMap<>();
+    private final HashMap<Object, Integer> indexByNumber = new HashMap<>();
 
-    private final ArrayList<Prototype> functions = new ArrayList<>();
+    private final ArrayList<Prototype> nestedFunctions = new ArrayList<>();
     private final ArrayList<Variable> locals = new ArrayList<>();
-    private final ArrayList<Variable> active = new ArrayList<>();
+    private final ArrayList<Variable> activeLocals = new ArrayList<>();
     private final ArrayList<Capture> captures = new ArrayList<>();
     private final ArrayList<LuaString> upvalueNames = new ArrayList<>();
 
     /// Caches what each non-local name refers to: the index of an upvalue, or [#GLOBAL]. The result does not change
     /// while the function is compiled, and a search through all enclosing functions is slow.
-    private final HashMap<LuaString, Integer> outerNames = new HashMap<>();
+    private final HashMap<LuaString, Integer> upvalueIndexByName = new HashMap<>();
 
-    int activeCount;
-    int freeRegister;
+    int activeLocalCount;
+    int firstFreeRegister;
     private int stackSize = 2;
 
     @Nullable
-    Block block;
+    Block currentBlock;
 
     FunctionBuilder(@Nullable FunctionBuilder enclosing, Lexer lexer, LuaString source, int lineDefined) {
         this.enclosing = enclosing;
@@ -86,29 +86,29 @@ final class FunctionBuilder {
         this.source = source;
         this.lineDefined = lineDefined;
         this.code = new CodeBuffer(lexer);
-        lexer.charge(Prototype.OBJECT_BYTES);
+        lexer.chargeMemory(Prototype.OBJECT_BYTES);
     }
 
     Prototype finish() throws LuaSyntaxError {
         removeLocals(0);
-        returns(0, 0);
-        lexer.charge(Integer.BYTES * (2L * code.count() + upvalueNames.size()));
+        emitReturn(0, 0);
+        lexer.chargeMemory(Integer.BYTES * (2L * code.instructionCount() + upvalueNames.size()));
         var spans = new Prototype.Local[locals.size()];
         for (int i = 0; i < spans.length; i++) {
             var local = locals.get(i);
-            spans[i] = new Prototype.Local(local.name, local.from, local.to);
+            spans[i] = new Prototype.Local(local.name, local.startPc, local.endPc);
         }
         return new Prototype(
                 source,
                 lineDefined,
                 parameterCount,
                 isVararg,
-                needsArg,
+                needsArgTable,
                 stackSize,
-                code.code(),
-                code.lines(),
+                code.copyCode(),
+                code.copyLines(),
                 constants.toArray(),
-                functions.toArray(NO_FUNCTIONS),
+                nestedFunctions.toArray(NO_FUNCTIONS),
                 spans,
                 upvalueNames.toArray(new LuaString[0]));
     }
@@ -122,58 +122,59 @@ final class FunctionBuilder {
 
     // Variables and blocks
 
-    /// Declares a local variable, which is not in scope yet. `number` is its zero-based position in the statement.
-    void declare(LuaString name, int number) throws LuaSyntaxError {
-        checkLimit(activeCount + number + 1, LOCALS_MAX, "local variables");
-        while (active.size() > activeCount + number) {
-            active.removeLast();
+    /// Declares a local variable, which is not in scope yet. `position` is its zero-based position in the
+    /// statement.
+    void declareLocal(LuaString name, int position) throws LuaSyntaxError {
+        checkLimit(activeLocalCount + position + 1, LOCALS_MAX, "local variables");
+        while (activeLocals.size() > activeLocalCount + position) {
+            activeLocals.removeLast();
         }
-        lexer.charge(Lexer.ENTRY_BYTES);
+        lexer.chargeMemory(Lexer.ENTRY_BYTES);
         var local = new Variable(name);
         locals.add(local);
-        active.add(local);
+        activeLocals.add(local);
     }
 
     /// Brings the next `count` declared variables into scope.
-    void activate(int count) {
+    void activateLocals(int count) {
         for (int i = 0; i < count; i++) {
-            active.get(activeCount++).from = code.count();
+            activeLocals.get(activeLocalCount++).startPc = code.instructionCount();
         }
     }
 
     /// Starts the debug range of the newest variable at the next instruction, so that error messages name it only from
     /// there on.
     void startLastLocalHere() {
-        active.get(activeCount - 1).from = code.count();
+        activeLocals.get(activeLocalCount - 1).startPc = code.instructionCount();
     }
 
     private void removeLocals(int toCount) {
-        while (activeCount > toCount) {
-            active.get(--activeCount).to = code.count();
+        while (activeLocalCount > toCount) {
+            activeLocals.get(--activeLocalCount).endPc = code.instructionCount();
         }
     }
 
     void enterBlock(boolean isLoop) {
-        block = new Block(block, isLoop, activeCount);
+        currentBlock = new Block(currentBlock, isLoop, activeLocalCount);
     }
 
     void leaveBlock() throws LuaSyntaxError {
-        var left = Objects.requireNonNull(block);
-        block = left.enclosing;
-        removeLocals(left.activeCount);
-        if (left.hasCaptured) {
-            code.emit(Op.abc(Op.CLOSE, left.activeCount, 0, 0));
+        var left = Objects.requireNonNull(currentBlock);
+        currentBlock = left.enclosing;
+        removeLocals(left.activeLocalCount);
+        if (left.hasCapturedLocals) {
+            code.emit(Op.encodeAbc(Op.CLOSE, left.activeLocalCount, 0, 0));
         }
-        freeRegister = activeCount;
-        code.patchToHere(left.breaks);
+        firstFreeRegister = activeLocalCount;
+        code.patchToHere(left.breakJumps);
     }
 
     /// Finds a variable by name; false if it is global.
-    boolean find(LuaString name, Expression result, boolean isOwn) throws LuaSyntaxError {
-        for (int i = activeCount - 1; i >= 0; i--) {
-            if (active.get(i).name.equals(name)) {
+    boolean resolveVariable(LuaString name, Expression result, boolean isUsedInThisFunction) throws LuaSyntaxError {
+        for (int i = activeLocalCount - 1; i >= 0; i--) {
+            if (activeLocals.get(i).name.equals(name)) {
                 result.set(Kind.LOCAL, i);
-                if (!isOwn) {
+                if (!isUsedInThisFunction) {
                     markCaptured(i);
                 }
                 return true;
@@ -182,13 +183,13 @@ final class FunctionBuilder {
         if (enclosing == null) {
             return false;
         }
-        var cached = outerNames.get(name);
+        var cached = upvalueIndexByName.get(name);
         if (cached == null) {
-            cached = enclosing.find(name, result, false)
-                    ? capture(name, new Capture(result.kind == Kind.LOCAL, result.info))
+            cached = enclosing.resolveVariable(name, result, false)
+                    ? findOrAddUpvalue(name, new Capture(result.kind == Kind.LOCAL, result.registerOrIndex))
                     : GLOBAL;
-            lexer.charge(Lexer.ENTRY_BYTES / 2);
-            outerNames.put(name, cached);
+            lexer.chargeMemory(Lexer.ENTRY_BYTES / 2);
+            upvalueIndexByName.put(name, cached);
         }
         if (cached == GLOBAL) {
             return false;
@@ -198,16 +199,16 @@ final class FunctionBuilder {
     }
 
     private void markCaptured(int register) {
-        var at = block;
-        while (at != null && at.activeCount > register) {
+        var at = currentBlock;
+        while (at != null && at.activeLocalCount > register) {
             at = at.enclosing;
         }
         if (at != null) {
-            at.hasCaptured = true;
+            at.hasCapturedLocals = true;
         }
     }
 
-    private int capture(LuaString name, Capture capture) throws LuaSyntaxError {
+    private int findOrAddUpvalue(LuaString name, Capture capture) throws LuaSyntaxError {
         int cached = captures.indexOf(capture);
         if (cached >= 0) {
             return cached;
@@ -219,81 +220,81 @@ final class FunctionBuilder {
     }
 
     /// Emits the code that creates the closure of a nested function.
-    void closure(FunctionBuilder inner, Prototype prototype, Expression result) throws LuaSyntaxError {
-        if (functions.size() > Op.BX_MAX) {
+    void emitClosure(FunctionBuilder inner, Prototype prototype, Expression result) throws LuaSyntaxError {
+        if (nestedFunctions.size() > Op.BX_MAX) {
             throw lexer.errorWithoutToken("constant table overflow");
         }
-        functions.add(prototype);
-        result.set(Kind.RELOCATABLE, code.emit(Op.abx(Op.CLOSURE, 0, functions.size() - 1)));
+        nestedFunctions.add(prototype);
+        result.set(Kind.RELOCATABLE, code.emit(Op.encodeAbx(Op.CLOSURE, 0, nestedFunctions.size() - 1)));
         for (var capture : inner.captures) {
-            code.emit(Op.abc(capture.isLocal ? Op.MOVE : Op.GETUPVAL, 0, capture.index, 0));
+            code.emit(Op.encodeAbc(capture.isLocal ? Op.MOVE : Op.GETUPVAL, 0, capture.index, 0));
         }
     }
 
-    void nil(int from, int count) throws LuaSyntaxError {
-        int previousPc = code.count() - 1;
+    void emitLoadNil(int from, int count) throws LuaSyntaxError {
+        int previousPc = code.instructionCount() - 1;
         if (code.mayMerge()) {
             if (previousPc < 0) {
-                if (from >= activeCount) {
+                if (from >= activeLocalCount) {
                     return;
                 }
-            } else if (Op.of(code.at(previousPc)) == Op.LOADNIL) {
-                int first = Op.a(code.at(previousPc));
-                int last = Op.b(code.at(previousPc));
+            } else if (Op.of(code.instructionAt(previousPc)) == Op.LOADNIL) {
+                int first = Op.a(code.instructionAt(previousPc));
+                int last = Op.b(code.instructionAt(previousPc));
                 if (first <= from && from <= last + 1) {
-                    code.set(previousPc, Op.withB(code.at(previousPc), Math.max(last, from + count - 1)));
+                    code.set(previousPc, Op.withB(code.instructionAt(previousPc), Math.max(last, from + count - 1)));
                     return;
                 }
             }
         }
-        code.emit(Op.abc(Op.LOADNIL, from, from + count - 1, 0));
+        code.emit(Op.encodeAbc(Op.LOADNIL, from, from + count - 1, 0));
     }
 
-    void returns(int first, int count) throws LuaSyntaxError {
-        code.emit(Op.abc(Op.RETURN, first, count + 1, 0));
+    void emitReturn(int first, int count) throws LuaSyntaxError {
+        code.emit(Op.encodeAbc(Op.RETURN, first, count + 1, 0));
     }
 
     // Registers
 
-    void checkStack(int count) throws LuaSyntaxError {
-        int size = freeRegister + count;
+    void ensureStackSize(int count) throws LuaSyntaxError {
+        int size = firstFreeRegister + count;
         if (size > stackSize) {
-            if (size >= STACK_MAX) {
+            if (size >= REGISTERS_MAX) {
                 throw lexer.error("function or expression too complex");
             }
             stackSize = size;
         }
     }
 
-    void reserve(int count) throws LuaSyntaxError {
-        checkStack(count);
-        freeRegister += count;
+    void reserveRegisters(int count) throws LuaSyntaxError {
+        ensureStackSize(count);
+        firstFreeRegister += count;
     }
 
-    private void free(int register) {
-        if (register < Op.CONSTANT && register >= activeCount) {
-            freeRegister--;
+    private void releaseRegister(int register) {
+        if (register < Op.FIRST_CONSTANT && register >= activeLocalCount) {
+            firstFreeRegister--;
         }
     }
 
-    void free(Expression e) {
+    void releaseRegisterOf(Expression e) {
         if (e.kind == Kind.FIXED) {
-            free(e.info);
+            releaseRegister(e.registerOrIndex);
         }
     }
 
     // Constants
 
-    int constant(LuaString value) throws LuaSyntaxError {
-        return constant(value, value);
+    int addConstant(LuaString value) throws LuaSyntaxError {
+        return addConstant(value, value);
     }
 
-    int constant(double value) throws LuaSyntaxError {
-        return constant(value == 0 ? (Object) 0.0 : (Object) value, value);
+    int addConstant(double value) throws LuaSyntaxError {
+        return addConstant(value == 0 ? (Object) 0.0 : (Object) value, value);
     }
 
-    private int constant(Object key, @Nullable Object value) throws LuaSyntaxError {
-        var index = key instanceof Double ? numberIndex : constantIndex;
+    private int addConstant(Object key, @Nullable Object value) throws LuaSyntaxError {
+        var index = key instanceof Double ? indexByNumber : indexByConstant;
         var cached = index.get(key);
         if (cached != null) {
             return cached;
@@ -301,7 +302,7 @@ final class FunctionBuilder {
         if (constants.size() > Op.BX_MAX) {
             throw lexer.errorWithoutToken("constant table overflow");
         }
-        lexer.charge(Lexer.ENTRY_BYTES);
+        lexer.chargeMemory(Lexer.ENTRY_BYTES);
         constants.add(value);
         index.put(key, constants.size() - 1);
         return constants.size() - 1;
@@ -309,127 +310,129 @@ final class FunctionBuilder {
 
     // Expressions
 
-    void setResults(Expression e, int count) throws LuaSyntaxError {
+    void setResultCount(Expression e, int count) throws LuaSyntaxError {
         if (e.kind == Kind.CALL) {
-            code.set(e.info, Op.withC(code.at(e.info), count + 1));
+            code.set(e.registerOrIndex, Op.withC(code.instructionAt(e.registerOrIndex), count + 1));
         } else if (e.kind == Kind.VARARG) {
-            code.set(e.info, Op.withA(Op.withB(code.at(e.info), count + 1), freeRegister));
-            reserve(1);
+            code.set(
+                    e.registerOrIndex,
+                    Op.withA(Op.withB(code.instructionAt(e.registerOrIndex), count + 1), firstFreeRegister));
+            reserveRegisters(1);
         }
     }
 
     void setOneResult(Expression e) {
         if (e.kind == Kind.CALL) {
             e.kind = Kind.FIXED;
-            e.info = Op.a(code.at(e.info));
+            e.registerOrIndex = Op.a(code.instructionAt(e.registerOrIndex));
         } else if (e.kind == Kind.VARARG) {
-            code.set(e.info, Op.withB(code.at(e.info), 2));
+            code.set(e.registerOrIndex, Op.withB(code.instructionAt(e.registerOrIndex), 2));
             e.kind = Kind.RELOCATABLE;
         }
     }
 
     /// Generates the code that reads a variable, or takes one result of a call.
-    void discharge(Expression e) throws LuaSyntaxError {
+    void emitVariableRead(Expression e) throws LuaSyntaxError {
         switch (e.kind) {
             case LOCAL -> e.kind = Kind.FIXED;
-            case UPVALUE -> relocatable(e, Op.abc(Op.GETUPVAL, 0, e.info, 0));
-            case GLOBAL -> relocatable(e, Op.abx(Op.GETGLOBAL, 0, e.info));
+            case UPVALUE -> emitRelocatable(e, Op.encodeAbc(Op.GETUPVAL, 0, e.registerOrIndex, 0));
+            case GLOBAL -> emitRelocatable(e, Op.encodeAbx(Op.GETGLOBAL, 0, e.registerOrIndex));
             case INDEXED -> {
-                free(e.aux);
-                free(e.info);
-                relocatable(e, Op.abc(Op.GETTABLE, 0, e.info, e.aux));
+                releaseRegister(e.keyOperand);
+                releaseRegister(e.registerOrIndex);
+                emitRelocatable(e, Op.encodeAbc(Op.GETTABLE, 0, e.registerOrIndex, e.keyOperand));
             }
             case VARARG, CALL -> setOneResult(e);
             default -> {}
         }
     }
 
-    private void relocatable(Expression e, int instruction) throws LuaSyntaxError {
-        e.info = code.emit(instruction);
+    private void emitRelocatable(Expression e, int instruction) throws LuaSyntaxError {
+        e.registerOrIndex = code.emit(instruction);
         e.kind = Kind.RELOCATABLE;
     }
 
-    private void dischargeTo(Expression e, int register) throws LuaSyntaxError {
-        discharge(e);
+    private void loadIntoRegister(Expression e, int register) throws LuaSyntaxError {
+        emitVariableRead(e);
         switch (e.kind) {
-            case NIL -> nil(register, 1);
-            case FALSE, TRUE -> code.emit(Op.abc(Op.LOADBOOL, register, e.kind == Kind.TRUE ? 1 : 0, 0));
-            case CONSTANT -> code.emit(Op.abx(Op.LOADK, register, e.info));
-            case NUMBER -> code.emit(Op.abx(Op.LOADK, register, constant(e.number)));
-            case RELOCATABLE -> code.set(e.info, Op.withA(code.at(e.info), register));
+            case NIL -> emitLoadNil(register, 1);
+            case FALSE, TRUE -> code.emit(Op.encodeAbc(Op.LOADBOOL, register, e.kind == Kind.TRUE ? 1 : 0, 0));
+            case CONSTANT -> code.emit(Op.encodeAbx(Op.LOADK, register, e.registerOrIndex));
+            case NUMBER -> code.emit(Op.encodeAbx(Op.LOADK, register, addConstant(e.number)));
+            case RELOCATABLE -> code.set(e.registerOrIndex, Op.withA(code.instructionAt(e.registerOrIndex), register));
             case FIXED -> {
-                if (register != e.info) {
-                    code.emit(Op.abc(Op.MOVE, register, e.info, 0));
+                if (register != e.registerOrIndex) {
+                    code.emit(Op.encodeAbc(Op.MOVE, register, e.registerOrIndex, 0));
                 }
             }
             default -> {
                 return;
             }
         }
-        e.info = register;
+        e.registerOrIndex = register;
         e.kind = Kind.FIXED;
     }
 
-    private void dischargeToAny(Expression e) throws LuaSyntaxError {
+    private void loadIntoAnyRegister(Expression e) throws LuaSyntaxError {
         if (e.kind != Kind.FIXED) {
-            reserve(1);
-            dischargeTo(e, freeRegister - 1);
+            reserveRegisters(1);
+            loadIntoRegister(e, firstFreeRegister - 1);
         }
     }
 
-    private int loadBoolean(int register, int value, int skip) throws LuaSyntaxError {
-        code.label();
-        return code.emit(Op.abc(Op.LOADBOOL, register, value, skip));
+    private int emitLoadBoolean(int register, int value, int skip) throws LuaSyntaxError {
+        code.markJumpTarget();
+        return code.emit(Op.encodeAbc(Op.LOADBOOL, register, value, skip));
     }
 
     private void toRegister(Expression e, int register) throws LuaSyntaxError {
-        dischargeTo(e, register);
+        loadIntoRegister(e, register);
         if (e.kind == Kind.JUMP) {
-            e.whenTrue = code.join(e.whenTrue, e.info);
+            e.trueJumps = code.joinJumpLists(e.trueJumps, e.registerOrIndex);
         }
         if (e.hasJumps()) {
             int setsFalse = CodeBuffer.NO_JUMP;
             int setsTrue = CodeBuffer.NO_JUMP;
-            if (code.needsValue(e.whenTrue) || code.needsValue(e.whenFalse)) {
-                int skipJump = e.kind == Kind.JUMP ? CodeBuffer.NO_JUMP : code.jump();
-                setsFalse = loadBoolean(register, 0, 1);
-                setsTrue = loadBoolean(register, 1, 0);
+            if (code.needsValue(e.trueJumps) || code.needsValue(e.falseJumps)) {
+                int skipJump = e.kind == Kind.JUMP ? CodeBuffer.NO_JUMP : code.emitJump();
+                setsFalse = emitLoadBoolean(register, 0, 1);
+                setsTrue = emitLoadBoolean(register, 1, 0);
                 code.patchToHere(skipJump);
             }
-            int end = code.label();
-            code.patchList(e.whenFalse, end, register, setsFalse);
-            code.patchList(e.whenTrue, end, register, setsTrue);
+            int end = code.markJumpTarget();
+            code.patchJumpsWithValues(e.falseJumps, end, register, setsFalse);
+            code.patchJumpsWithValues(e.trueJumps, end, register, setsTrue);
         }
         e.set(Kind.FIXED, register);
     }
 
     void toNextRegister(Expression e) throws LuaSyntaxError {
-        discharge(e);
-        free(e);
-        reserve(1);
-        toRegister(e, freeRegister - 1);
+        emitVariableRead(e);
+        releaseRegisterOf(e);
+        reserveRegisters(1);
+        toRegister(e, firstFreeRegister - 1);
     }
 
     int toAnyRegister(Expression e) throws LuaSyntaxError {
-        discharge(e);
+        emitVariableRead(e);
         if (e.kind == Kind.FIXED) {
             if (!e.hasJumps()) {
-                return e.info;
+                return e.registerOrIndex;
             }
-            if (e.info >= activeCount) {
-                toRegister(e, e.info);
-                return e.info;
+            if (e.registerOrIndex >= activeLocalCount) {
+                toRegister(e, e.registerOrIndex);
+                return e.registerOrIndex;
             }
         }
         toNextRegister(e);
-        return e.info;
+        return e.registerOrIndex;
     }
 
     void toValue(Expression e) throws LuaSyntaxError {
         if (e.hasJumps()) {
             toAnyRegister(e);
         } else {
-            discharge(e);
+            emitVariableRead(e);
         }
     }
 
@@ -437,19 +440,19 @@ final class FunctionBuilder {
         toValue(e);
         switch (e.kind) {
             case NUMBER, TRUE, FALSE, NIL -> {
-                if (constants.size() < Op.CONSTANT) {
-                    e.info = switch (e.kind) {
-                        case NIL -> constant(Kind.NIL, null);
-                        case NUMBER -> constant(e.number);
-                        default -> constant(e.kind == Kind.TRUE, e.kind == Kind.TRUE);
+                if (constants.size() < Op.FIRST_CONSTANT) {
+                    e.registerOrIndex = switch (e.kind) {
+                        case NIL -> addConstant(Kind.NIL, null);
+                        case NUMBER -> addConstant(e.number);
+                        default -> addConstant(e.kind == Kind.TRUE, e.kind == Kind.TRUE);
                     };
                     e.kind = Kind.CONSTANT;
-                    return e.info + Op.CONSTANT;
+                    return e.registerOrIndex + Op.FIRST_CONSTANT;
                 }
             }
             case CONSTANT -> {
-                if (e.info < Op.CONSTANT) {
-                    return e.info + Op.CONSTANT;
+                if (e.registerOrIndex < Op.FIRST_CONSTANT) {
+                    return e.registerOrIndex + Op.FIRST_CONSTANT;
                 }
             }
             default -> {}
@@ -460,107 +463,108 @@ final class FunctionBuilder {
     void store(Expression variable, Expression e) throws LuaSyntaxError {
         switch (variable.kind) {
             case LOCAL -> {
-                free(e);
-                toRegister(e, variable.info);
+                releaseRegisterOf(e);
+                toRegister(e, variable.registerOrIndex);
                 return;
             }
-            case UPVALUE -> code.emit(Op.abc(Op.SETUPVAL, toAnyRegister(e), variable.info, 0));
-            case GLOBAL -> code.emit(Op.abx(Op.SETGLOBAL, toAnyRegister(e), variable.info));
-            default -> code.emit(Op.abc(Op.SETTABLE, variable.info, variable.aux, toOperand(e)));
+            case UPVALUE -> code.emit(Op.encodeAbc(Op.SETUPVAL, toAnyRegister(e), variable.registerOrIndex, 0));
+            case GLOBAL -> code.emit(Op.encodeAbx(Op.SETGLOBAL, toAnyRegister(e), variable.registerOrIndex));
+            default ->
+                code.emit(Op.encodeAbc(Op.SETTABLE, variable.registerOrIndex, variable.keyOperand, toOperand(e)));
         }
-        free(e);
+        releaseRegisterOf(e);
     }
 
-    void self(Expression e, Expression key) throws LuaSyntaxError {
+    void emitMethodLookup(Expression e, Expression key) throws LuaSyntaxError {
         toAnyRegister(e);
-        free(e);
-        int function = freeRegister;
-        reserve(2);
-        code.emit(Op.abc(Op.SELF, function, e.info, toOperand(key)));
-        free(key);
-        e.info = function;
+        releaseRegisterOf(e);
+        int function = firstFreeRegister;
+        reserveRegisters(2);
+        code.emit(Op.encodeAbc(Op.SELF, function, e.registerOrIndex, toOperand(key)));
+        releaseRegisterOf(key);
+        e.registerOrIndex = function;
         e.kind = Kind.FIXED;
     }
 
-    void indexed(Expression table, Expression key) throws LuaSyntaxError {
-        table.aux = toOperand(key);
+    void makeIndexed(Expression table, Expression key) throws LuaSyntaxError {
+        table.keyOperand = toOperand(key);
         table.kind = Kind.INDEXED;
     }
 
-    private void invert(Expression e) {
-        int at = code.controlInstruction(e.info);
-        code.set(at, Op.withA(code.at(at), Op.a(code.at(at)) == 0 ? 1 : 0));
+    private void invertCondition(Expression e) {
+        int at = code.controlInstruction(e.registerOrIndex);
+        code.set(at, Op.withA(code.instructionAt(at), Op.a(code.instructionAt(at)) == 0 ? 1 : 0));
     }
 
-    private int jumpIf(Expression e, boolean condition) throws LuaSyntaxError {
-        if (e.kind == Kind.RELOCATABLE && Op.of(code.at(e.info)) == Op.NOT) {
-            int instruction = code.at(e.info);
+    private int emitJumpIf(Expression e, boolean condition) throws LuaSyntaxError {
+        if (e.kind == Kind.RELOCATABLE && Op.of(code.instructionAt(e.registerOrIndex)) == Op.NOT) {
+            int instruction = code.instructionAt(e.registerOrIndex);
             code.removeLast();
-            return code.conditionalJump(Op.TEST, Op.b(instruction), 0, condition ? 0 : 1);
+            return code.emitConditionalJump(Op.TEST, Op.b(instruction), 0, condition ? 0 : 1);
         }
-        dischargeToAny(e);
-        free(e);
-        return code.conditionalJump(Op.TESTSET, Op.NO_REGISTER, e.info, condition ? 1 : 0);
+        loadIntoAnyRegister(e);
+        releaseRegisterOf(e);
+        return code.emitConditionalJump(Op.TESTSET, Op.NO_REGISTER, e.registerOrIndex, condition ? 1 : 0);
     }
 
-    void goIfTrue(Expression e) throws LuaSyntaxError {
-        discharge(e);
+    void fallThroughIfTrue(Expression e) throws LuaSyntaxError {
+        emitVariableRead(e);
         int jump = switch (e.kind) {
             case CONSTANT, NUMBER, TRUE -> CodeBuffer.NO_JUMP;
             case JUMP -> {
-                invert(e);
-                yield e.info;
+                invertCondition(e);
+                yield e.registerOrIndex;
             }
-            default -> jumpIf(e, false);
+            default -> emitJumpIf(e, false);
         };
-        e.whenFalse = code.join(e.whenFalse, jump);
-        code.patchToHere(e.whenTrue);
-        e.whenTrue = CodeBuffer.NO_JUMP;
+        e.falseJumps = code.joinJumpLists(e.falseJumps, jump);
+        code.patchToHere(e.trueJumps);
+        e.trueJumps = CodeBuffer.NO_JUMP;
     }
 
-    private void goIfFalse(Expression e) throws LuaSyntaxError {
-        discharge(e);
+    private void fallThroughIfFalse(Expression e) throws LuaSyntaxError {
+        emitVariableRead(e);
         int jump = switch (e.kind) {
             case NIL, FALSE -> CodeBuffer.NO_JUMP;
-            case JUMP -> e.info;
-            default -> jumpIf(e, true);
+            case JUMP -> e.registerOrIndex;
+            default -> emitJumpIf(e, true);
         };
-        e.whenTrue = code.join(e.whenTrue, jump);
-        code.patchToHere(e.whenFalse);
-        e.whenFalse = CodeBuffer.NO_JUMP;
+        e.trueJumps = code.joinJumpLists(e.trueJumps, jump);
+        code.patchToHere(e.falseJumps);
+        e.falseJumps = CodeBuffer.NO_JUMP;
     }
 
     // Operators
 
-    void not(Expression e) throws LuaSyntaxError {
-        discharge(e);
+    void emitNot(Expression e) throws LuaSyntaxError {
+        emitVariableRead(e);
         switch (e.kind) {
             case NIL, FALSE -> e.kind = Kind.TRUE;
             case CONSTANT, NUMBER, TRUE -> e.kind = Kind.FALSE;
-            case JUMP -> invert(e);
+            case JUMP -> invertCondition(e);
             default -> {
-                dischargeToAny(e);
-                free(e);
-                relocatable(e, Op.abc(Op.NOT, 0, e.info, 0));
+                loadIntoAnyRegister(e);
+                releaseRegisterOf(e);
+                emitRelocatable(e, Op.encodeAbc(Op.NOT, 0, e.registerOrIndex, 0));
             }
         }
-        int formerWhenFalse = e.whenFalse;
-        e.whenFalse = e.whenTrue;
-        e.whenTrue = formerWhenFalse;
-        code.removeValues(e.whenFalse);
-        code.removeValues(e.whenTrue);
+        int formerWhenFalse = e.falseJumps;
+        e.falseJumps = e.trueJumps;
+        e.trueJumps = formerWhenFalse;
+        code.removeJumpValues(e.falseJumps);
+        code.removeJumpValues(e.trueJumps);
     }
 
     void negate(Expression e) throws LuaSyntaxError {
         if (!e.isNumeral()) {
             toAnyRegister(e);
         }
-        arithmetic(Op.UNM, e, zero());
+        emitArithmetic(Op.UNM, e, zero());
     }
 
     void length(Expression e) throws LuaSyntaxError {
         toAnyRegister(e);
-        arithmetic(Op.LEN, e, zero());
+        emitArithmetic(Op.LEN, e, zero());
     }
 
     private static Expression zero() {
@@ -568,10 +572,10 @@ final class FunctionBuilder {
     }
 
     /// Prepares the left operand before the right one is parsed.
-    void infix(Operator operator, Expression left) throws LuaSyntaxError {
+    void prepareLeftOperand(Operator operator, Expression left) throws LuaSyntaxError {
         switch (operator) {
-            case AND -> goIfTrue(left);
-            case OR -> goIfFalse(left);
+            case AND -> fallThroughIfTrue(left);
+            case OR -> fallThroughIfFalse(left);
             case CONCAT -> toNextRegister(left);
             case ADD, SUB, MUL, DIV, MOD, POW -> {
                 if (!left.isNumeral()) {
@@ -583,37 +587,39 @@ final class FunctionBuilder {
     }
 
     /// Applies a binary operator; the left operand becomes the result.
-    void postfix(Operator operator, Expression left, Expression right) throws LuaSyntaxError {
+    void emitBinaryOperator(Operator operator, Expression left, Expression right) throws LuaSyntaxError {
         switch (operator) {
             case AND -> {
-                discharge(right);
-                right.whenFalse = code.join(right.whenFalse, left.whenFalse);
+                emitVariableRead(right);
+                right.falseJumps = code.joinJumpLists(right.falseJumps, left.falseJumps);
                 left.set(right);
             }
             case OR -> {
-                discharge(right);
-                right.whenTrue = code.join(right.whenTrue, left.whenTrue);
+                emitVariableRead(right);
+                right.trueJumps = code.joinJumpLists(right.trueJumps, left.trueJumps);
                 left.set(right);
             }
             case CONCAT -> {
                 toValue(right);
-                if (right.kind == Kind.RELOCATABLE && Op.of(code.at(right.info)) == Op.CONCAT) {
-                    free(left);
-                    code.set(right.info, Op.withB(code.at(right.info), left.info));
+                if (right.kind == Kind.RELOCATABLE && Op.of(code.instructionAt(right.registerOrIndex)) == Op.CONCAT) {
+                    releaseRegisterOf(left);
+                    code.set(
+                            right.registerOrIndex,
+                            Op.withB(code.instructionAt(right.registerOrIndex), left.registerOrIndex));
                     left.kind = Kind.RELOCATABLE;
-                    left.info = right.info;
+                    left.registerOrIndex = right.registerOrIndex;
                 } else {
                     toNextRegister(right);
-                    arithmetic(Op.CONCAT, left, right);
+                    emitArithmetic(Op.CONCAT, left, right);
                 }
             }
-            case ADD, SUB, MUL, DIV, MOD, POW -> arithmetic(operator.operation, left, right);
-            case EQ, LT, LE -> compare(operator.operation, true, left, right);
-            case NE, GT, GE -> compare(operator.operation, false, left, right);
+            case ADD, SUB, MUL, DIV, MOD, POW -> emitArithmetic(operator.opcode, left, right);
+            case EQ, LT, LE -> emitComparison(operator.opcode, true, left, right);
+            case NE, GT, GE -> emitComparison(operator.opcode, false, left, right);
         }
     }
 
-    private static boolean fold(int operation, Expression left, Expression right) {
+    private static boolean tryFoldConstants(int operation, Expression left, Expression right) {
         if (!left.isNumeral() || !right.isNumeral()) {
             return false;
         }
@@ -636,48 +642,49 @@ final class FunctionBuilder {
         return true;
     }
 
-    private void arithmetic(int operation, Expression left, Expression right) throws LuaSyntaxError {
-        if (fold(operation, left, right)) {
+    private void emitArithmetic(int operation, Expression left, Expression right) throws LuaSyntaxError {
+        if (tryFoldConstants(operation, left, right)) {
             return;
         }
         int b = operation == Op.UNM || operation == Op.LEN ? 0 : toOperand(right);
         int a = toOperand(left);
         if (a > b) {
-            free(left);
-            free(right);
+            releaseRegisterOf(left);
+            releaseRegisterOf(right);
         } else {
-            free(right);
-            free(left);
+            releaseRegisterOf(right);
+            releaseRegisterOf(left);
         }
-        relocatable(left, Op.abc(operation, 0, a, b));
+        emitRelocatable(left, Op.encodeAbc(operation, 0, a, b));
     }
 
-    private void compare(int operation, boolean condition, Expression left, Expression right) throws LuaSyntaxError {
+    private void emitComparison(int operation, boolean condition, Expression left, Expression right)
+            throws LuaSyntaxError {
         int a = toOperand(left);
         int b = toOperand(right);
-        free(right);
-        free(left);
+        releaseRegisterOf(right);
+        releaseRegisterOf(left);
         boolean isSwapped = !condition && operation != Op.EQ;
-        left.info =
-                code.conditionalJump(operation, isSwapped || condition ? 1 : 0, isSwapped ? b : a, isSwapped ? a : b);
+        left.registerOrIndex = code.emitConditionalJump(
+                operation, isSwapped || condition ? 1 : 0, isSwapped ? b : a, isSwapped ? a : b);
         left.kind = Kind.JUMP;
     }
 
     /// Emits a SETLIST, which moves the values in the registers above a table into the table.
-    void setList(int table, int count, int toStore) throws LuaSyntaxError {
-        int batch = (count - 1) / LIST_FLUSH + 1;
-        int b = toStore == ALL_RESULTS ? 0 : toStore;
+    void setList(int table, int count, int pendingItemCount) throws LuaSyntaxError {
+        int batch = (count - 1) / ITEMS_PER_SETLIST + 1;
+        int b = pendingItemCount == ALL_RESULTS ? 0 : pendingItemCount;
         if (batch <= Op.C_MAX) {
-            code.emit(Op.abc(Op.SETLIST, table, b, batch));
+            code.emit(Op.encodeAbc(Op.SETLIST, table, b, batch));
         } else {
-            code.emit(Op.abc(Op.SETLIST, table, b, 0));
+            code.emit(Op.encodeAbc(Op.SETLIST, table, b, 0));
             code.emit(batch);
-            code.label(); // that number is no instruction to merge with
+            code.markJumpTarget(); // that number is no instruction to merge with
         }
-        freeRegister = table + 1;
+        firstFreeRegister = table + 1;
     }
 
-    static boolean isListFull(int toStore) {
-        return toStore == LIST_FLUSH;
+    static boolean isBatchFull(int pendingItemCount) {
+        return pendingItemCount == ITEMS_PER_SETLIST;
     }
 }

@@ -50,8 +50,9 @@ final class FunctionCompiler {
         var prototype = profile.prototype;
         var types = new RegisterTypes(prototype);
         var loops = new ArrayList<int[]>();
-        for (int pc = 0; pc < prototype.code.length; pc = types.after(pc)) {
-            int target = types.isReached(pc) ? ControlFlow.backTarget(prototype.code, pc) : ControlFlow.NO_TARGET;
+        for (int pc = 0; pc < prototype.code.length; pc = types.nextPc(pc)) {
+            int target =
+                    types.isReachable(pc) ? ControlFlow.backwardJumpTarget(prototype.code, pc) : ControlFlow.NO_TARGET;
             if (target != ControlFlow.NO_TARGET && target <= start && pc >= end) {
                 loops.add(new int[] {target, pc});
             }
@@ -60,9 +61,9 @@ final class FunctionCompiler {
         for (var loop : loops) {
             var compiled = compile(prototype, types, loop[0], loop[1]);
             if (compiled != null) {
-                for (int pc = loop[0]; pc <= loop[1]; pc = types.after(pc)) {
-                    if (types.isReached(pc) && ControlFlow.backTarget(prototype.code, pc) >= loop[0]) {
-                        profile.setLoop(ControlFlow.backTarget(prototype.code, pc), compiled);
+                for (int pc = loop[0]; pc <= loop[1]; pc = types.nextPc(pc)) {
+                    if (types.isReachable(pc) && ControlFlow.backwardJumpTarget(prototype.code, pc) >= loop[0]) {
+                        profile.setCompiledLoop(ControlFlow.backwardJumpTarget(prototype.code, pc), compiled);
                     }
                 }
                 return true;
@@ -76,8 +77,8 @@ final class FunctionCompiler {
             return null;
         }
         int loops = 0;
-        for (int pc = from; pc <= to; pc = types.after(pc)) {
-            loops += types.isReached(pc) && ControlFlow.backTarget(prototype.code, pc) >= from ? 1 : 0;
+        for (int pc = from; pc <= to; pc = types.nextPc(pc)) {
+            loops += types.isReachable(pc) && ControlFlow.backwardJumpTarget(prototype.code, pc) >= from ? 1 : 0;
             int instruction = prototype.code[pc];
             if (Op.of(instruction) == Op.FORPREP || Op.of(instruction) == Op.FORLOOP) {
                 int a = Op.a(instruction);
@@ -87,14 +88,14 @@ final class FunctionCompiler {
             }
         }
         byte[] bytes = translate(prototype, types, from, to);
-        if (bytes == null || longestMethod(bytes) > METHOD_BYTES_MAX) {
+        if (bytes == null || longestMethodBytes(bytes) > METHOD_BYTES_MAX) {
             return null;
         }
         // The JVM may compile the whole method once more for each of its loops (on-stack replacement).
         long memoryBytes = MEMORY_PER_CLASS_BYTE * bytes.length * (1 + loops);
         try {
             var lookup = MethodHandles.lookup().defineHiddenClass(bytes, true);
-            HotFunctions.charge(lookup.lookupClass(), memoryBytes);
+            HotFunctions.chargeClassMemory(lookup.lookupClass(), memoryBytes);
             return (CompiledFunction)
                     lookup.lookupClass().getDeclaredConstructor().newInstance();
         } catch (ReflectiveOperationException impossible) {
@@ -119,7 +120,8 @@ final class FunctionCompiler {
                         "run", MethodTypeDesc.of(CD_int, CD_RUN, CD_COROUTINE, CD_FRAME, CD_CLOSURE), 0, code -> {
                             code.transforming(
                                     new LengthLimit(),
-                                    limited -> new InstructionCompiler(prototype, types, from, to, limited).emit());
+                                    limited -> new InstructionCompiler(prototype, types, from, to, limited)
+                                            .emitMethodBody());
                         });
             });
         } catch (IllegalArgumentException tooLong) {
@@ -127,7 +129,7 @@ final class FunctionCompiler {
         }
     }
 
-    private static int longestMethod(byte[] bytes) {
+    private static int longestMethodBytes(byte[] bytes) {
         return ClassFile.of().parse(bytes).methods().stream()
                 .flatMap(method -> method.findAttribute(Attributes.code()).stream())
                 .mapToInt(CodeAttribute::codeLength)

@@ -16,42 +16,43 @@ final class FunctionProfile {
     }
 
     /// Number of calls and loop iterations after which a function is hot.
-    private static final int HOT_COUNT = 2_000;
+    private static final int HOT_THRESHOLD = 2_000;
 
     private static final FunctionProfile[] NO_FUNCTIONS = {};
 
     final Prototype prototype;
-    /// The profiles of [Prototype#functions].
-    final FunctionProfile[] functions;
+    /// The profiles of [Prototype#nestedFunctions].
+    final FunctionProfile[] nestedProfiles;
 
     private final Listener listener;
     /// The number of calls and loop iterations so far. It is approximate, because threads count without
     /// synchronization.
-    private int count;
+    private int executionCount;
     /// The compiled function; null until it is hot.
     @Nullable
-    CompiledFunction compiled;
+    CompiledFunction compiledFunction;
     /// Whether the function as a whole is too long to be compiled.
-    boolean isTooLong;
+    boolean isTooLongToCompile;
     /// The compiled loops of a function that is too long, indexed by their first instruction.
-    private @Nullable CompiledFunction @Nullable [] loops;
+    private @Nullable CompiledFunction @Nullable [] compiledLoopsByPc;
 
     /// Creates the profiles of a function and of all functions in it.
     FunctionProfile(Prototype prototype, Listener listener) {
         this.prototype = prototype;
         this.listener = listener;
-        this.functions =
-                prototype.functions.length == 0 ? NO_FUNCTIONS : new FunctionProfile[prototype.functions.length];
-        for (int i = 0; i < functions.length; i++) {
-            functions[i] = new FunctionProfile(prototype.functions[i], listener);
+        this.nestedProfiles = prototype.nestedFunctions.length == 0
+                ? NO_FUNCTIONS
+                : new FunctionProfile[prototype.nestedFunctions.length];
+        for (int i = 0; i < nestedProfiles.length; i++) {
+            nestedProfiles[i] = new FunctionProfile(prototype.nestedFunctions[i], listener);
         }
     }
 
     /// The compiled code that can be entered at the target of a backward jump, null if there is none.
     @Nullable
     CompiledFunction compiledAt(int target) {
-        var compiledLoops = loops;
-        return compiled != null || compiledLoops == null ? compiled : compiledLoops[target];
+        var compiledLoops = compiledLoopsByPc;
+        return compiledFunction != null || compiledLoops == null ? compiledFunction : compiledLoops[target];
     }
 
     void countCall(LuaRun run) {
@@ -60,19 +61,20 @@ final class FunctionProfile {
 
     /// Counts an iteration of the loop between two instructions.
     void countIteration(LuaRun run, int start, int end) {
-        if (!run.isRepeatable && ++count == HOT_COUNT) {
+        if (!run.isRepeatable && ++executionCount == HOT_THRESHOLD) {
             listener.onHot(this, start, end);
         }
     }
 
     /// Starts counting again, so that the function can become hot once more.
     void resetCount() {
-        count = 0;
+        executionCount = 0;
     }
 
-    void setLoop(int start, CompiledFunction loop) {
-        var compiledLoops = loops == null ? new CompiledFunction[prototype.code.length] : loops.clone();
+    void setCompiledLoop(int start, CompiledFunction loop) {
+        var compiledLoops =
+                compiledLoopsByPc == null ? new CompiledFunction[prototype.code.length] : compiledLoopsByPc.clone();
         compiledLoops[start] = loop;
-        loops = compiledLoops;
+        compiledLoopsByPc = compiledLoops;
     }
 }

@@ -11,18 +11,18 @@ public final class HostCall {
     private Coroutine coroutine;
     private int base;
     private int count;
-    private int firstResult;
+    private int firstResultIndex;
 
     HostCall(LuaRun run) {
         this.run = run;
-        this.coroutine = run.current;
+        this.coroutine = run.currentCoroutine;
     }
 
     void begin(Coroutine caller, int argumentsAt, int argumentCount) {
         coroutine = caller;
         base = argumentsAt;
         count = argumentCount;
-        firstResult = argumentsAt + argumentCount;
+        firstResultIndex = argumentsAt + argumentCount;
     }
 
     public LuaRun run() {
@@ -38,13 +38,13 @@ public final class HostCall {
         return base;
     }
 
-    int firstResult() {
-        return firstResult;
+    int firstResultIndex() {
+        return firstResultIndex;
     }
 
     /// Uses the values from a stack index up to the top as the results.
-    void resultsFrom(int index) {
-        firstResult = index;
+    void setResultsFrom(int index) {
+        firstResultIndex = index;
     }
 
     /// Number of arguments.
@@ -63,7 +63,7 @@ public final class HostCall {
     }
 
     /// An argument that may be nil but not absent.
-    public @Nullable Object any(int number) {
+    public @Nullable Object requireArgument(int number) {
         if (number > count) {
             throw argumentError(number, "value expected");
         }
@@ -153,37 +153,41 @@ public final class HostCall {
     public void pushFirst(@Nullable Object value) {
         coroutine.push(null);
         System.arraycopy(
-                coroutine.stack, firstResult, coroutine.stack, firstResult + 1, coroutine.top - 1 - firstResult);
-        coroutine.stack[firstResult] = value;
+                coroutine.stack,
+                firstResultIndex,
+                coroutine.stack,
+                firstResultIndex + 1,
+                coroutine.top - 1 - firstResultIndex);
+        coroutine.stack[firstResultIndex] = value;
     }
 
     /// Removes the last result and returns it; null if there is none.
     public @Nullable Object pop() {
-        return coroutine.top > firstResult ? coroutine.stack[--coroutine.top] : null;
+        return coroutine.top > firstResultIndex ? coroutine.stack[--coroutine.top] : null;
     }
 
     /// Number of results that have been pushed.
     public int resultCount() {
-        return coroutine.top - firstResult;
+        return coroutine.top - firstResultIndex;
     }
 
     /// Makes room for this many results. Returns false if that is more than a C function in Lua 5.1 could return.
-    public boolean reserve(int resultCount) {
+    public boolean tryReserveResults(int resultCount) {
         if (resultCount > LuaRun.HOST_STACK_MAX || coroutine.top - base + resultCount > LuaRun.HOST_STACK_MAX) {
             return false;
         }
-        coroutine.reserve(resultCount);
+        coroutine.reserveStack(resultCount);
         return true;
     }
 
     /// An error with the position of the call: `user_script:1: message`.
     public LuaError error(String message) {
-        return new LuaError(coroutine.position(1) + message);
+        return new LuaError(coroutine.sourcePosition(1) + message);
     }
 
     public LuaError error(LuaString message) {
         run.charge(message.length());
-        return new LuaError(LuaText.concat(LuaString.of(coroutine.position(1)), message));
+        return new LuaError(LuaText.concat(LuaString.of(coroutine.sourcePosition(1)), message));
     }
 
     /// An error such as `bad argument #1 to 'rep' (…)`, with the name by which the script called this function.
@@ -195,7 +199,7 @@ public final class HostCall {
         String problem = isMethod && shownNumber == 0
                 ? "calling '" + function + "' on bad self"
                 : "bad argument #" + shownNumber + " to '" + function + "'";
-        return new LuaError(DebugInfo.fromLatin1(coroutine.position(1) + problem + " (" + message + ")"));
+        return new LuaError(DebugInfo.fromLatin1(coroutine.sourcePosition(1) + problem + " (" + message + ")"));
     }
 
     /// An error such as `… (string expected, got nil)`.

@@ -20,28 +20,28 @@ public final class HostFunction extends LuaFunction {
 
     final Body body;
     /// Values that the body refers to, so that they count as memory of each run that can call it.
-    final @Nullable Object[] kept;
+    final @Nullable Object[] capturedValues;
 
-    /// @param kept values of the script that the body refers to
-    public HostFunction(Body body, @Nullable Object... kept) {
+    /// @param capturedValues values of the script that the body refers to
+    public HostFunction(Body body, @Nullable Object... capturedValues) {
         this.body = body;
-        this.kept = kept;
+        this.capturedValues = capturedValues;
     }
 
     /// The heap that the function takes, without the values that it keeps.
-    public long bytes() {
-        return OBJECT_BYTES + 8L * kept.length;
+    public long heapBytes() {
+        return OBJECT_BYTES + 8L * capturedValues.length;
     }
 
     @Override
     void countSize(LiveMemory memory) {
-        memory.add(bytes());
+        memory.add(heapBytes());
     }
 
     @Override
     void countReferences(LiveMemory memory) {
-        for (var value : kept) {
-            memory.reach(value);
+        for (var value : capturedValues) {
+            memory.countValue(value);
         }
     }
 }

@@ -11,10 +11,10 @@ import java.util.function.BooleanSupplier;
 
 /// Compiles frequently used functions on a separate thread, one after the other.
 final class HotFunctions {
-    private static final int WAITING_MAX = 256;
-    private static final long IDLE_SECONDS = 10;
+    private static final int QUEUED_FUNCTIONS_MAX = 256;
+    private static final long THREAD_KEEP_ALIVE_SECONDS = 10;
     /// The most instructions in a function that can be compiled.
-    private static final int COMPILED_LENGTH_MAX = 4_000;
+    private static final int INSTRUCTIONS_MAX = 4_000;
 
     /// The limit for the memory of all compiled classes. It is outside the heap, but the size of the heap follows
     /// the memory of the process.
@@ -22,34 +22,39 @@ final class HotFunctions {
             Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
 
     private static final AtomicLong CLASSES_BYTES = new AtomicLong();
-    private static final Cleaner UNLOADED = Cleaner.create();
+    private static final Cleaner CLASS_UNLOAD_CLEANER = Cleaner.create();
 
     /// See [LuaCode#compileHotFunctionsWhile].
     static volatile BooleanSupplier processHasRoom = () -> true;
 
-    private static final ThreadPoolExecutor COMPILER = new ThreadPoolExecutor(
-            1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(WAITING_MAX), HotFunctions::thread);
+    private static final ThreadPoolExecutor COMPILER_EXECUTOR = new ThreadPoolExecutor(
+            1,
+            1,
+            THREAD_KEEP_ALIVE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(QUEUED_FUNCTIONS_MAX),
+            HotFunctions::newCompilerThread);
 
     static {
-        COMPILER.allowCoreThreadTimeOut(true);
+        COMPILER_EXECUTOR.allowCoreThreadTimeOut(true);
     }
 
     private HotFunctions() {}
 
-    private static Thread thread(Runnable work) {
+    private static Thread newCompilerThread(Runnable work) {
         return Thread.ofPlatform().daemon().name("lua-compiler").unstarted(work);
     }
 
     /// Compiles a function, or the loop between two of its instructions, on another thread. If the queue is full
     /// or there is no memory, the function's call counter is reset, so that compilation is requested again later.
     static void compileLater(FunctionProfile profile, int start, int end) {
-        if (!hasRoom()) {
+        if (!hasMemoryToCompile()) {
             profile.resetCount();
             return;
         }
         var queued = new WeakReference<>(profile); // nobody is charged for a function that only the queue keeps
         try {
-            COMPILER.execute(() -> {
+            COMPILER_EXECUTOR.execute(() -> {
                 var function = queued.get();
                 if (function != null) {
                     compile(function, start, end);
@@ -62,30 +67,30 @@ final class HotFunctions {
 
     /// Compiles a function or, if it is too long, the loop between two instructions, if there is one.
     static void compile(FunctionProfile profile, int start, int end) {
-        if (profile.prototype.code.length > COMPILED_LENGTH_MAX) {
+        if (profile.prototype.code.length > INSTRUCTIONS_MAX) {
             return;
         }
-        if (!hasRoom()) {
+        if (!hasMemoryToCompile()) {
             profile.resetCount();
             return;
         }
-        if (!profile.isTooLong) {
-            profile.compiled = FunctionCompiler.compile(profile.prototype);
-            profile.isTooLong = profile.compiled == null;
+        if (!profile.isTooLongToCompile) {
+            profile.compiledFunction = FunctionCompiler.compile(profile.prototype);
+            profile.isTooLongToCompile = profile.compiledFunction == null;
         }
-        if (profile.isTooLong && (end == 0 || FunctionCompiler.compileLoop(profile, start, end))) {
+        if (profile.isTooLongToCompile && (end == 0 || FunctionCompiler.compileLoop(profile, start, end))) {
             profile.resetCount();
         }
     }
 
     /// Whether another function may be compiled.
-    private static boolean hasRoom() {
+    private static boolean hasMemoryToCompile() {
         return CLASSES_BYTES.get() < CLASSES_BYTES_MAX && processHasRoom.getAsBoolean();
     }
 
     /// Counts the memory of a class until the JVM unloads it, or until the result is cleaned.
-    static Cleaner.Cleanable charge(Class<?> compiled, long bytes) {
+    static Cleaner.Cleanable chargeClassMemory(Class<?> compiled, long bytes) {
         CLASSES_BYTES.addAndGet(bytes);
-        return UNLOADED.register(compiled, () -> CLASSES_BYTES.addAndGet(-bytes));
+        return CLASS_UNLOAD_CLEANER.register(compiled, () -> CLASSES_BYTES.addAndGet(-bytes));
     }
 }

@@ -12,13 +12,13 @@ import static io.redpoll.lua.JavaTypes.CD_RUNTIME;
 import static io.redpoll.lua.JavaTypes.CD_STRING;
 import static io.redpoll.lua.JavaTypes.CD_TABLE;
 import static io.redpoll.lua.JavaTypes.CD_UPVALUE;
-import static io.redpoll.lua.RegisterCode.BASE;
-import static io.redpoll.lua.RegisterCode.CLOSURE;
-import static io.redpoll.lua.RegisterCode.COROUTINE;
-import static io.redpoll.lua.RegisterCode.FRAME;
-import static io.redpoll.lua.RegisterCode.RUN;
-import static io.redpoll.lua.RegisterCode.STACK;
-import static io.redpoll.lua.RegisterCode.number;
+import static io.redpoll.lua.RegisterCode.BASE_LOCAL;
+import static io.redpoll.lua.RegisterCode.CLOSURE_LOCAL;
+import static io.redpoll.lua.RegisterCode.COROUTINE_LOCAL;
+import static io.redpoll.lua.RegisterCode.FRAME_LOCAL;
+import static io.redpoll.lua.RegisterCode.RUN_LOCAL;
+import static io.redpoll.lua.RegisterCode.STACK_LOCAL;
+import static io.redpoll.lua.RegisterCode.numberLocal;
 import static java.lang.constant.ConstantDescs.CD_Object;
 import static java.lang.constant.ConstantDescs.CD_boolean;
 import static java.lang.constant.ConstantDescs.CD_double;
@@ -39,36 +39,36 @@ final class InstructionCompiler {
     private final RegisterCode registers;
     private final ControlFlow flow;
     /// The first and the last instruction to translate.
-    private final int from;
+    private final int firstPc;
 
-    private final int to;
+    private final int lastPc;
     private final CodeBuilder bytecode;
 
-    InstructionCompiler(Prototype prototype, RegisterTypes types, int from, int to, CodeBuilder builder) {
+    InstructionCompiler(Prototype prototype, RegisterTypes types, int firstPc, int lastPc, CodeBuilder builder) {
         this.prototype = prototype;
         this.code = prototype.code;
         this.types = types;
         this.registers = new RegisterCode(prototype, types, builder);
-        this.flow = new ControlFlow(prototype, types, registers, from, to, builder);
-        this.from = from;
-        this.to = to;
+        this.flow = new ControlFlow(prototype, types, registers, firstPc, lastPc, builder);
+        this.firstPc = firstPc;
+        this.lastPc = lastPc;
         this.bytecode = builder;
     }
 
     /// Translates all instructions.
-    void emit() {
+    void emitMethodBody() {
         registers.loadFrame();
         for (int register = 0; register < prototype.stackSize; register++) {
-            bytecode.dconst_0().dstore(number(register));
+            bytecode.dconst_0().dstore(numberLocal(register));
         }
-        flow.enter();
-        for (int pc = from; pc <= to; pc = types.after(pc)) {
-            if (types.isReached(pc)) {
+        flow.emitEntry();
+        for (int pc = firstPc; pc <= lastPc; pc = types.nextPc(pc)) {
+            if (types.isReachable(pc)) {
                 flow.begin(pc);
-                if (emit(pc, code[pc])) {
-                    flow.convert(pc, types.after(pc));
-                    if (types.after(pc) > to) {
-                        flow.exit(types.after(pc));
+                if (emitInstruction(pc, code[pc])) {
+                    flow.boxNumbersForNext(pc, types.nextPc(pc));
+                    if (types.nextPc(pc) > lastPc) {
+                        flow.emitExitToInterpreter(types.nextPc(pc));
                     }
                 }
             }
@@ -76,7 +76,7 @@ final class InstructionCompiler {
     }
 
     /// Translates one instruction. Returns whether control falls through to the next instruction.
-    private boolean emit(int pc, int instruction) {
+    private boolean emitInstruction(int pc, int instruction) {
         int a = Op.a(instruction);
         int b = Op.b(instruction);
         int c = Op.c(instruction);
@@ -84,7 +84,7 @@ final class InstructionCompiler {
             case Op.MOVE -> registers.move(pc, a, b);
             case Op.LOADK -> {
                 if (prototype.constants[Op.bx(instruction)] instanceof Double) {
-                    registers.loadNumber(Op.bx(instruction) + Op.CONSTANT);
+                    registers.loadNumber(Op.bx(instruction) + Op.FIRST_CONSTANT);
                     registers.storeNumber(a);
                 } else {
                     registers.loadConstant(Op.bx(instruction));
@@ -95,7 +95,7 @@ final class InstructionCompiler {
                 registers.loadBoolean(b != 0);
                 registers.storeSlot(a);
                 if (c != 0) {
-                    flow.jump(pc, pc + 2);
+                    flow.emitJump(pc, pc + 2);
                     return false;
                 }
             }
@@ -106,146 +106,149 @@ final class InstructionCompiler {
                 }
             }
             case Op.GETUPVAL -> {
-                registers.upvalue(b);
+                registers.loadUpvalue(b);
                 bytecode.invokevirtual(CD_UPVALUE, "get", MethodTypeDesc.of(CD_Object));
                 registers.storeSlot(a);
             }
             case Op.SETUPVAL -> {
-                registers.upvalue(b);
-                registers.load(pc, a);
+                registers.loadUpvalue(b);
+                registers.loadOperand(pc, a);
                 bytecode.invokevirtual(CD_UPVALUE, "set", MethodTypeDesc.of(CD_void, CD_Object));
             }
             case Op.GETGLOBAL -> {
                 registers.setPc(pc);
-                bytecode.aload(RUN);
+                bytecode.aload(RUN_LOCAL);
                 registers.loadString(Op.bx(instruction));
-                registers.invoke(CD_RUNTIME, "global", CD_Object, CD_RUN, CD_STRING);
-                registers.reload();
+                registers.invokeStatic(CD_RUNTIME, "global", CD_Object, CD_RUN, CD_STRING);
+                registers.reloadStack();
                 registers.storeSlot(a);
             }
             case Op.SETGLOBAL -> {
                 registers.setPc(pc);
-                bytecode.aload(RUN).aload(RUN).invokevirtual(CD_RUN, "globals", MethodTypeDesc.of(CD_TABLE));
+                bytecode.aload(RUN_LOCAL)
+                        .aload(RUN_LOCAL)
+                        .invokevirtual(CD_RUN, "globals", MethodTypeDesc.of(CD_TABLE));
                 registers.loadConstant(Op.bx(instruction));
-                registers.load(pc, a);
+                registers.loadOperand(pc, a);
                 bytecode.loadConstant(-1);
-                registers.invoke(CD_RUNTIME, "setIndex", CD_void, CD_RUN, CD_Object, CD_Object, CD_Object, CD_int);
-                registers.reload();
+                registers.invokeStatic(
+                        CD_RUNTIME, "setIndex", CD_void, CD_RUN, CD_Object, CD_Object, CD_Object, CD_int);
+                registers.reloadStack();
             }
             case Op.GETTABLE -> {
                 registers.setPc(pc);
-                getTable(pc, b, c);
-                registers.reload();
+                emitGetTable(pc, b, c);
+                registers.reloadStack();
                 registers.storeSlot(a);
             }
             case Op.SETTABLE -> {
                 registers.setPc(pc);
-                setTable(pc, a, b, c);
-                registers.reload();
+                emitSetTable(pc, a, b, c);
+                registers.reloadStack();
             }
             case Op.NEWTABLE -> {
                 registers.setPc(pc);
-                bytecode.aload(RUN).loadConstant(b).loadConstant(c);
-                registers.invoke(CD_RUNTIME, "table", CD_TABLE, CD_RUN, CD_int, CD_int);
+                bytecode.aload(RUN_LOCAL).loadConstant(b).loadConstant(c);
+                registers.invokeStatic(CD_RUNTIME, "table", CD_TABLE, CD_RUN, CD_int, CD_int);
                 registers.storeSlot(a);
             }
             case Op.SELF -> {
                 registers.setPc(pc);
-                registers.load(pc, b);
+                registers.loadOperand(pc, b);
                 registers.storeSlot(a + 1);
-                bytecode.aload(RUN);
+                bytecode.aload(RUN_LOCAL);
                 registers.loadSlot(a + 1);
-                registers.load(pc, c);
+                registers.loadOperand(pc, c);
                 bytecode.loadConstant(b);
-                registers.invoke(CD_RUNTIME, "index", CD_Object, CD_RUN, CD_Object, CD_Object, CD_int);
-                registers.reload();
+                registers.invokeStatic(CD_RUNTIME, "index", CD_Object, CD_RUN, CD_Object, CD_Object, CD_int);
+                registers.reloadStack();
                 registers.storeSlot(a);
             }
-            case Op.ADD, Op.SUB, Op.MUL, Op.DIV, Op.MOD, Op.POW -> arithmetic(pc, Op.of(instruction), a, b, c);
+            case Op.ADD, Op.SUB, Op.MUL, Op.DIV, Op.MOD, Op.POW -> emitArithmetic(pc, Op.of(instruction), a, b, c);
             case Op.UNM -> {
                 if (types.isNumber(pc, b)) {
-                    bytecode.dload(number(b)).dneg();
+                    bytecode.dload(numberLocal(b)).dneg();
                     registers.storeNumber(a);
                 } else {
                     registers.setPc(pc);
-                    bytecode.aload(RUN);
+                    bytecode.aload(RUN_LOCAL);
                     registers.loadSlot(b);
                     bytecode.loadConstant(b);
-                    registers.invoke(CD_RUNTIME, "negate", CD_Object, CD_RUN, CD_Object, CD_int);
-                    registers.reload();
+                    registers.invokeStatic(CD_RUNTIME, "negate", CD_Object, CD_RUN, CD_Object, CD_int);
+                    registers.reloadStack();
                     registers.storeSlot(a);
                 }
             }
-            case Op.NOT -> not(pc, a, b);
+            case Op.NOT -> emitNot(pc, a, b);
             case Op.LEN -> {
                 registers.setPc(pc);
-                bytecode.aload(RUN);
-                registers.load(pc, b);
+                bytecode.aload(RUN_LOCAL);
+                registers.loadOperand(pc, b);
                 bytecode.loadConstant(b);
-                registers.invoke(CD_OPERATIONS, "length", CD_Object, CD_RUN, CD_Object, CD_int);
-                registers.reload();
+                registers.invokeStatic(CD_OPERATIONS, "length", CD_Object, CD_RUN, CD_Object, CD_int);
+                registers.reloadStack();
                 registers.storeSlot(a);
             }
             case Op.CONCAT -> {
-                registers.spill(pc, b, c + 1);
+                registers.spillNumbers(pc, b, c + 1);
                 registers.setPc(pc);
-                bytecode.aload(RUN).aload(COROUTINE).iload(BASE);
+                bytecode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL).iload(BASE_LOCAL);
                 registers.index(b);
                 registers.index(c);
-                registers.invoke(CD_OPERATIONS, "concat", CD_void, CD_RUN, CD_COROUTINE, CD_int, CD_int, CD_int);
-                registers.reload();
+                registers.invokeStatic(CD_OPERATIONS, "concat", CD_void, CD_RUN, CD_COROUTINE, CD_int, CD_int, CD_int);
+                registers.reloadStack();
                 registers.loadSlot(b);
                 registers.storeSlot(a);
             }
             case Op.JMP -> {
-                flow.jump(pc, pc + 1 + Op.jump(instruction));
+                flow.emitJump(pc, pc + 1 + Op.jumpOffset(instruction));
                 return false;
             }
             case Op.EQ, Op.LT, Op.LE -> {
-                compare(pc, Op.of(instruction), b, c);
-                flow.branch(pc, a != 0);
+                emitComparison(pc, Op.of(instruction), b, c);
+                flow.emitBranch(pc, a != 0);
                 return false;
             }
             case Op.TEST -> {
                 loadIsTrue(pc, a);
-                flow.branch(pc, c != 0);
+                flow.emitBranch(pc, c != 0);
                 return false;
             }
             case Op.TESTSET -> {
                 loadIsTrue(pc, b);
                 var other = bytecode.newLabel();
-                flow.jumpUnless(c != 0, other);
+                flow.emitJumpUnless(c != 0, other);
                 registers.move(pc, a, b);
-                flow.jump(pc, pc + 1);
+                flow.emitJump(pc, pc + 1);
                 bytecode.labelBinding(other);
-                flow.jump(pc, pc + 2);
+                flow.emitJump(pc, pc + 2);
                 return false;
             }
-            case Op.CALL -> call(pc, a, b, c);
+            case Op.CALL -> emitCall(pc, a, b, c);
             case Op.TAILCALL -> {
-                registers.spillLive(pc);
+                registers.spillLiveNumbers(pc);
                 registers.setPc(pc - 1);
                 bytecode.loadConstant(Interpreter.ENTERED).ireturn();
                 return false;
             }
             case Op.RETURN -> {
-                registers.spill(pc, a, b == 0 ? prototype.stackSize : a + b - 1);
+                registers.spillNumbers(pc, a, b == 0 ? prototype.stackSize : a + b - 1);
                 if (b != 0) {
                     registers.setTop(a + b - 1);
                 }
-                bytecode.aload(COROUTINE).aload(FRAME);
+                bytecode.aload(COROUTINE_LOCAL).aload(FRAME_LOCAL);
                 registers.index(a);
-                registers.invoke(CD_INTERPRETER, "returnFromCompiled", CD_void, CD_COROUTINE, CD_FRAME, CD_int);
+                registers.invokeStatic(CD_INTERPRETER, "returnFromCompiled", CD_void, CD_COROUTINE, CD_FRAME, CD_int);
                 bytecode.loadConstant(Interpreter.RETURNED).ireturn();
                 return false;
             }
             case Op.FORLOOP -> {
-                loop(pc, a, pc + 1 + Op.jump(instruction));
+                emitNumericForLoop(pc, a, pc + 1 + Op.jumpOffset(instruction));
                 return false;
             }
             case Op.FORPREP -> {
                 prepareLoop(pc, a);
-                flow.jump(pc, pc + 1 + Op.jump(instruction));
+                flow.emitJump(pc, pc + 1 + Op.jumpOffset(instruction));
                 return false;
             }
             case Op.TFORLOOP -> {
@@ -253,77 +256,77 @@ final class InstructionCompiler {
                 return false;
             }
             case Op.SETLIST -> {
-                registers.spill(pc, a + 1, b == 0 ? prototype.stackSize : a + b + 1);
+                registers.spillNumbers(pc, a + 1, b == 0 ? prototype.stackSize : a + b + 1);
                 registers.setPc(pc);
-                bytecode.aload(RUN).aload(COROUTINE).aload(FRAME);
+                bytecode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL).aload(FRAME_LOCAL);
                 registers.index(a);
                 bytecode.loadConstant(b).loadConstant(c == 0 ? code[pc + 1] : c);
-                registers.invoke(
+                registers.invokeStatic(
                         CD_INTERPRETER, "setList", CD_void, CD_RUN, CD_COROUTINE, CD_FRAME, CD_int, CD_int, CD_int);
             }
             case Op.CLOSE -> {
-                bytecode.aload(COROUTINE);
+                bytecode.aload(COROUTINE_LOCAL);
                 registers.index(a);
                 bytecode.invokevirtual(CD_COROUTINE, "closeUpvalues", MethodTypeDesc.of(CD_void, CD_int));
             }
             case Op.CLOSURE -> {
                 registers.setPc(pc);
-                bytecode.aload(RUN)
-                        .aload(COROUTINE)
-                        .aload(CLOSURE)
+                bytecode.aload(RUN_LOCAL)
+                        .aload(COROUTINE_LOCAL)
+                        .aload(CLOSURE_LOCAL)
                         .loadConstant(pc)
-                        .iload(BASE);
-                registers.invoke(
+                        .iload(BASE_LOCAL);
+                registers.invokeStatic(
                         CD_INTERPRETER, "createClosure", CD_CLOSURE, CD_RUN, CD_COROUTINE, CD_CLOSURE, CD_int, CD_int);
                 registers.storeSlot(a);
             }
             default -> {
                 registers.setPc(pc);
-                bytecode.aload(COROUTINE).aload(FRAME);
+                bytecode.aload(COROUTINE_LOCAL).aload(FRAME_LOCAL);
                 registers.index(a);
                 bytecode.loadConstant(b - 1);
-                registers.invoke(CD_INTERPRETER, "copyVarargs", CD_void, CD_COROUTINE, CD_FRAME, CD_int, CD_int);
-                registers.reload();
+                registers.invokeStatic(CD_INTERPRETER, "copyVarargs", CD_void, CD_COROUTINE, CD_FRAME, CD_int, CD_int);
+                registers.reloadStack();
             }
         }
         return true;
     }
 
-    private void getTable(int pc, int table, int key) {
-        bytecode.aload(RUN);
-        registers.load(pc, table);
-        if (registers.isString(key)) {
-            registers.loadString(key - Op.CONSTANT);
+    private void emitGetTable(int pc, int table, int key) {
+        bytecode.aload(RUN_LOCAL);
+        registers.loadOperand(pc, table);
+        if (registers.isStringConstant(key)) {
+            registers.loadString(key - Op.FIRST_CONSTANT);
             bytecode.loadConstant(table);
-            registers.invoke(CD_RUNTIME, "field", CD_Object, CD_RUN, CD_Object, CD_STRING, CD_int);
+            registers.invokeStatic(CD_RUNTIME, "field", CD_Object, CD_RUN, CD_Object, CD_STRING, CD_int);
         } else if (types.isNumberOperand(pc, key)) {
             registers.loadNumber(key);
             bytecode.loadConstant(table);
-            registers.invoke(CD_RUNTIME, "element", CD_Object, CD_RUN, CD_Object, CD_double, CD_int);
+            registers.invokeStatic(CD_RUNTIME, "element", CD_Object, CD_RUN, CD_Object, CD_double, CD_int);
         } else {
-            registers.load(pc, key);
+            registers.loadOperand(pc, key);
             bytecode.loadConstant(table);
-            registers.invoke(CD_RUNTIME, "index", CD_Object, CD_RUN, CD_Object, CD_Object, CD_int);
+            registers.invokeStatic(CD_RUNTIME, "index", CD_Object, CD_RUN, CD_Object, CD_Object, CD_int);
         }
     }
 
-    private void setTable(int pc, int table, int key, int value) {
-        bytecode.aload(RUN);
-        registers.load(pc, table);
+    private void emitSetTable(int pc, int table, int key, int value) {
+        bytecode.aload(RUN_LOCAL);
+        registers.loadOperand(pc, table);
         if (types.isNumberOperand(pc, key)) {
             registers.loadNumber(key);
-            registers.load(pc, value);
+            registers.loadOperand(pc, value);
             bytecode.loadConstant(table);
-            registers.invoke(CD_RUNTIME, "setElement", CD_void, CD_RUN, CD_Object, CD_double, CD_Object, CD_int);
+            registers.invokeStatic(CD_RUNTIME, "setElement", CD_void, CD_RUN, CD_Object, CD_double, CD_Object, CD_int);
         } else {
-            registers.load(pc, key);
-            registers.load(pc, value);
+            registers.loadOperand(pc, key);
+            registers.loadOperand(pc, value);
             bytecode.loadConstant(table);
-            registers.invoke(CD_RUNTIME, "setIndex", CD_void, CD_RUN, CD_Object, CD_Object, CD_Object, CD_int);
+            registers.invokeStatic(CD_RUNTIME, "setIndex", CD_void, CD_RUN, CD_Object, CD_Object, CD_Object, CD_int);
         }
     }
 
-    private void arithmetic(int pc, int operation, int a, int left, int right) {
+    private void emitArithmetic(int pc, int operation, int a, int left, int right) {
         if (types.isNumberOperand(pc, left) && types.isNumberOperand(pc, right)) {
             registers.loadNumber(left);
             registers.loadNumber(right);
@@ -332,16 +335,16 @@ final class InstructionCompiler {
                 case Op.SUB -> bytecode.dsub();
                 case Op.MUL -> bytecode.dmul();
                 case Op.DIV -> bytecode.ddiv();
-                case Op.MOD -> registers.invoke(CD_ARITHMETIC, "modulo", CD_double, CD_double, CD_double);
-                default -> registers.invoke(CD_ARITHMETIC, "power", CD_double, CD_double, CD_double);
+                case Op.MOD -> registers.invokeStatic(CD_ARITHMETIC, "modulo", CD_double, CD_double, CD_double);
+                default -> registers.invokeStatic(CD_ARITHMETIC, "power", CD_double, CD_double, CD_double);
             }
             registers.storeNumber(a);
             return;
         }
         registers.setPc(pc);
-        bytecode.aload(RUN);
-        registers.load(pc, left);
-        registers.load(pc, right);
+        bytecode.aload(RUN_LOCAL);
+        registers.loadOperand(pc, left);
+        registers.loadOperand(pc, right);
         bytecode.loadConstant(registerOf(left) << 16 | (registerOf(right) & 0xffff));
         String name = switch (operation) {
             case Op.ADD -> "add";
@@ -351,13 +354,13 @@ final class InstructionCompiler {
             case Op.MOD -> "modulo";
             default -> "power";
         };
-        registers.invoke(CD_RUNTIME, name, CD_Object, CD_RUN, CD_Object, CD_Object, CD_int);
-        registers.reload();
+        registers.invokeStatic(CD_RUNTIME, name, CD_Object, CD_RUN, CD_Object, CD_Object, CD_int);
+        registers.reloadStack();
         registers.storeSlot(a);
     }
 
     private static int registerOf(int operand) {
-        return operand >= Op.CONSTANT ? -1 : operand;
+        return operand >= Op.FIRST_CONSTANT ? -1 : operand;
     }
 
     /// Pushes a boolean on Java's stack: whether a register is true in Lua.
@@ -366,11 +369,11 @@ final class InstructionCompiler {
             bytecode.iconst_1();
         } else {
             registers.loadSlot(register);
-            registers.invoke(CD_RUNTIME, "isTrue", CD_boolean, CD_Object);
+            registers.invokeStatic(CD_RUNTIME, "isTrue", CD_boolean, CD_Object);
         }
     }
 
-    private void not(int pc, int a, int register) {
+    private void emitNot(int pc, int a, int register) {
         var isFalse = bytecode.newLabel();
         var end = bytecode.newLabel();
         loadIsTrue(pc, register);
@@ -383,7 +386,7 @@ final class InstructionCompiler {
         registers.storeSlot(a);
     }
 
-    private void compare(int pc, int operation, int left, int right) {
+    private void emitComparison(int pc, int operation, int left, int right) {
         if (types.isNumberOperand(pc, left) && types.isNumberOperand(pc, right)) {
             var isFalse = bytecode.newLabel();
             var end = bytecode.newLabel();
@@ -398,28 +401,28 @@ final class InstructionCompiler {
             return;
         }
         registers.setPc(pc);
-        bytecode.aload(RUN);
-        registers.load(pc, left);
-        registers.load(pc, right);
+        bytecode.aload(RUN_LOCAL);
+        registers.loadOperand(pc, left);
+        registers.loadOperand(pc, right);
         String name = switch (operation) {
             case Op.EQ -> "equals";
             case Op.LT -> "isLess";
             default -> "isLessOrEqual";
         };
-        registers.invoke(CD_OPERATIONS, name, CD_boolean, CD_RUN, CD_Object, CD_Object);
-        registers.reload();
+        registers.invokeStatic(CD_OPERATIONS, name, CD_boolean, CD_RUN, CD_Object, CD_Object);
+        registers.reloadStack();
     }
 
-    private void call(int pc, int a, int argumentCount, int resultCount) {
-        registers.spill(pc, a, argumentCount == 0 ? prototype.stackSize : a + argumentCount);
+    private void emitCall(int pc, int a, int argumentCount, int resultCount) {
+        registers.spillNumbers(pc, a, argumentCount == 0 ? prototype.stackSize : a + argumentCount);
         if (argumentCount != 0) {
             registers.setTop(a + argumentCount);
         }
         registers.setPc(pc);
-        bytecode.aload(RUN).aload(COROUTINE);
+        bytecode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL);
         registers.index(a);
         bytecode.loadConstant(resultCount - 1);
-        registers.invoke(CD_INTERPRETER, "callFromCompiled", CD_int, CD_RUN, CD_COROUTINE, CD_int, CD_int);
+        registers.invokeStatic(CD_INTERPRETER, "callFromCompiled", CD_int, CD_RUN, CD_COROUTINE, CD_int, CD_int);
         var notYielded = bytecode.newLabel();
         bytecode.loadConstant(Interpreter.YIELDED).if_icmpne(notYielded);
         for (int register = 0; register < a; register++) {
@@ -432,63 +435,63 @@ final class InstructionCompiler {
         if (resultCount != 0) {
             registers.restoreTop();
         }
-        registers.reload();
+        registers.reloadStack();
     }
 
     private void prepareLoop(int pc, int a) {
         if (types.isNumber(pc, a) && types.isNumber(pc, a + 1) && types.isNumber(pc, a + 2)) {
-            bytecode.dload(number(a)).dload(number(a + 2)).dsub().dstore(number(a));
+            bytecode.dload(numberLocal(a)).dload(numberLocal(a + 2)).dsub().dstore(numberLocal(a));
             return;
         }
-        registers.spill(pc, a, a + 3);
+        registers.spillNumbers(pc, a, a + 3);
         registers.setPc(pc);
-        bytecode.aload(RUN).aload(STACK);
+        bytecode.aload(RUN_LOCAL).aload(STACK_LOCAL);
         registers.index(a);
-        registers.invoke(CD_OPERATIONS, "prepareLoop", CD_void, CD_RUN, CD_OBJECTS, CD_int);
+        registers.invokeStatic(CD_OPERATIONS, "prepareLoop", CD_void, CD_RUN, CD_OBJECTS, CD_int);
         for (int register = a; register < a + 3; register++) {
             registers.loadSlot(register);
             registers.unbox();
-            bytecode.dstore(number(register));
+            bytecode.dstore(numberLocal(register));
         }
     }
 
-    private void loop(int pc, int a, int body) {
+    private void emitNumericForLoop(int pc, int a, int body) {
         var negativeStep = bytecode.newLabel();
         var nextIteration = bytecode.newLabel();
         var end = bytecode.newLabel();
-        bytecode.dload(number(a)).dload(number(a + 2)).dadd().dstore(number(a));
-        bytecode.dload(number(a + 2)).dconst_0().dcmpl().ifle(negativeStep);
-        bytecode.dload(number(a))
-                .dload(number(a + 1))
+        bytecode.dload(numberLocal(a)).dload(numberLocal(a + 2)).dadd().dstore(numberLocal(a));
+        bytecode.dload(numberLocal(a + 2)).dconst_0().dcmpl().ifle(negativeStep);
+        bytecode.dload(numberLocal(a))
+                .dload(numberLocal(a + 1))
                 .dcmpg()
                 .ifle(nextIteration)
                 .goto_(end);
         bytecode.labelBinding(negativeStep);
-        bytecode.dload(number(a + 1)).dload(number(a)).dcmpg().ifgt(end);
+        bytecode.dload(numberLocal(a + 1)).dload(numberLocal(a)).dcmpg().ifgt(end);
         bytecode.labelBinding(nextIteration);
-        bytecode.dload(number(a));
+        bytecode.dload(numberLocal(a));
         registers.storeNumber(a + 3);
-        flow.jump(pc, body);
+        flow.emitJump(pc, body);
         bytecode.labelBinding(end);
-        flow.jump(pc, pc + 1);
+        flow.emitJump(pc, pc + 1);
     }
 
     private void iterate(int pc, int a, int resultCount) {
-        registers.spill(pc, a, a + 3);
+        registers.spillNumbers(pc, a, a + 3);
         registers.setPc(pc);
-        bytecode.aload(RUN).aload(COROUTINE);
+        bytecode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL);
         registers.index(a);
         bytecode.loadConstant(resultCount);
-        registers.invoke(CD_INTERPRETER, "iterate", CD_void, CD_RUN, CD_COROUTINE, CD_int, CD_int);
+        registers.invokeStatic(CD_INTERPRETER, "iterate", CD_void, CD_RUN, CD_COROUTINE, CD_int, CD_int);
         registers.restoreTop();
-        registers.reload();
+        registers.reloadStack();
         var end = bytecode.newLabel();
         registers.loadSlot(a + 3);
         bytecode.ifnull(end);
         registers.loadSlot(a + 3);
         registers.storeSlot(a + 2);
-        flow.jump(pc, pc + 1);
+        flow.emitJump(pc, pc + 1);
         bytecode.labelBinding(end);
-        flow.jump(pc, pc + 2);
+        flow.emitJump(pc, pc + 2);
     }
 }

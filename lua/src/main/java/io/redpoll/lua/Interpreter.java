@@ -24,8 +24,8 @@ final class Interpreter {
     static void call(LuaRun run, Coroutine coroutine, int function, int wantedResults) {
         run.checkpoint();
         run.enterJavaCall();
-        int entryDepth = coroutine.depth + 1;
-        if (enter(run, coroutine, function, wantedResults) == ENTERED) {
+        int entryDepth = coroutine.callDepth + 1;
+        if (enterCall(run, coroutine, function, wantedResults) == ENTERED) {
             execute(run, coroutine, entryDepth);
         }
         run.javaCallDepth--;
@@ -34,8 +34,8 @@ final class Interpreter {
     /// Called by compiled functions: returns when the call is complete, or when the coroutine yields.
     static int callFromCompiled(LuaRun run, Coroutine coroutine, int function, int wantedResults) {
         run.checkpoint();
-        int entryDepth = coroutine.depth + 1;
-        int outcome = enter(run, coroutine, function, wantedResults);
+        int entryDepth = coroutine.callDepth + 1;
+        int outcome = enterCall(run, coroutine, function, wantedResults);
         if (outcome == ENTERED) {
             execute(run, coroutine, entryDepth);
             return coroutine.isYielding ? YIELDED : RETURNED;
@@ -44,35 +44,36 @@ final class Interpreter {
     }
 
     /// Starts or resumes a suspended coroutine; the arguments are on top of its stack. When this method returns, the
-    /// coroutine has yielded or ended, and its results are in its stack from [Coroutine#resultsAt] to the top.
+    /// coroutine has yielded or ended, and its results are in its stack from [Coroutine#firstResultIndex] to the
+    /// top.
     static void resume(LuaRun run, Coroutine coroutine, int argumentCount) {
         int first = coroutine.top - argumentCount;
-        if (coroutine.depth == 0) {
-            coroutine.resultsAt = first - 1;
-            if (enter(run, coroutine, first - 1, ALL_RESULTS) != ENTERED) {
+        if (coroutine.callDepth == 0) {
+            coroutine.firstResultIndex = first - 1;
+            if (enterCall(run, coroutine, first - 1, ALL_RESULTS) != ENTERED) {
                 return;
             }
-        } else if (!leave(coroutine, first)) {
-            coroutine.top = coroutine.frame().top;
+        } else if (!leaveCall(coroutine, first)) {
+            coroutine.top = coroutine.currentFrame().top;
         }
         execute(run, coroutine, 1);
         if (!coroutine.isYielding) {
-            coroutine.resultsAt = 1;
+            coroutine.firstResultIndex = 1;
         }
     }
 
     /// Begins a call of the function at the stack index `function`; its arguments are above it. A call of a host
     /// function is complete when this method returns, and so is usually a call of a compiled function.
-    static int enter(LuaRun run, Coroutine coroutine, int function, int wantedResults) {
-        int outcome = prepare(run, coroutine, function, wantedResults);
-        return outcome == ENTERED ? start(run, coroutine) : outcome;
+    static int enterCall(LuaRun run, Coroutine coroutine, int function, int wantedResults) {
+        int outcome = prepareCall(run, coroutine, function, wantedResults);
+        return outcome == ENTERED ? runIfCompiled(run, coroutine) : outcome;
     }
 
     /// Runs the innermost call if its function is compiled.
-    private static int start(LuaRun run, Coroutine coroutine) {
-        var frame = coroutine.frames[coroutine.depth];
+    private static int runIfCompiled(LuaRun run, Coroutine coroutine) {
+        var frame = coroutine.frames[coroutine.callDepth];
         var closure = closureOf(coroutine, frame);
-        var compiled = closure.profile.compiled;
+        var compiled = closure.profile.compiledFunction;
         if (compiled == null) {
             closure.profile.countCall(run);
             return ENTERED;
@@ -82,7 +83,7 @@ final class Interpreter {
 
     /// The Lua function that a frame runs.
     private static LuaClosure closureOf(Coroutine coroutine, CallFrame frame) {
-        var closure = (LuaClosure) Objects.requireNonNull(coroutine.stack[frame.function]);
+        var closure = (LuaClosure) Objects.requireNonNull(coroutine.stack[frame.functionIndex]);
         assert closure.prototype == frame.prototype;
         return closure;
     }
@@ -100,40 +101,41 @@ final class Interpreter {
     }
 
     /// Like `enter`, but for a Lua function it only sets up the frame and does not start running it.
-    private static int prepare(LuaRun run, Coroutine coroutine, int function, int wantedResults) {
+    private static int prepareCall(LuaRun run, Coroutine coroutine, int function, int wantedResults) {
         Object callee = coroutine.stack[function];
         if (callee instanceof LuaClosure closure) {
-            enterLua(coroutine, closure, function, wantedResults);
+            pushLuaFrame(coroutine, closure, function, wantedResults);
             return ENTERED;
         }
         if (callee instanceof HostFunction host) {
-            return runHost(run, coroutine, host, function, wantedResults);
+            return runHostFunction(run, coroutine, host, function, wantedResults);
         }
         var handler = Metamethod.CALL.of(run, callee);
         if (!(handler instanceof LuaFunction)) {
-            int base = coroutine.frame().base;
+            int base = coroutine.currentFrame().base;
             int register = function - base;
             throw Operations.typeError(
-                    run, callee, register >= 0 && function < coroutine.frame().top ? register : -1, "call");
+                    run, callee, register >= 0 && function < coroutine.currentFrame().top ? register : -1, "call");
         }
-        coroutine.reserve(1);
+        coroutine.reserveStack(1);
         var stack = coroutine.stack;
         System.arraycopy(stack, function, stack, function + 1, coroutine.top - function);
         coroutine.top++;
         stack[function] = handler;
-        return prepare(run, coroutine, function, wantedResults);
+        return prepareCall(run, coroutine, function, wantedResults);
     }
 
-    private static int runHost(LuaRun run, Coroutine coroutine, HostFunction host, int function, int wantedResults) {
+    private static int runHostFunction(
+            LuaRun run, Coroutine coroutine, HostFunction host, int function, int wantedResults) {
         run.checkpoint();
         var frame = coroutine.pushFrame();
-        frame.function = function;
+        frame.functionIndex = function;
         frame.base = function + 1;
         frame.top = coroutine.top;
         frame.wantedResults = wantedResults;
         frame.prototype = null;
-        frame.tailCalls = 0;
-        var call = run.nextHostCall();
+        frame.tailCallCount = 0;
+        var call = run.acquireHostCall();
         call.begin(coroutine, function + 1, coroutine.top - function - 1);
         long heldBytes = run.heldBytes;
         host.body.run(call);
@@ -142,15 +144,15 @@ final class Interpreter {
         if (coroutine.isYielding) {
             return YIELDED;
         }
-        leave(coroutine, call.firstResult());
+        leaveCall(coroutine, call.firstResultIndex());
         return RETURNED;
     }
 
-    private static void enterLua(Coroutine coroutine, LuaClosure closure, int function, int wantedResults) {
+    private static void pushLuaFrame(Coroutine coroutine, LuaClosure closure, int function, int wantedResults) {
         var prototype = closure.prototype;
         int parameters = prototype.parameterCount;
         int base = function + 1;
-        coroutine.reserve(prototype.stackSize + parameters + 1);
+        coroutine.reserveStack(prototype.stackSize + parameters + 1);
         var stack = coroutine.stack;
         if (prototype.isVararg) {
             base = moveParameters(coroutine, prototype, function);
@@ -158,12 +160,12 @@ final class Interpreter {
             coroutine.top = base + parameters;
         }
         var frame = coroutine.pushFrame();
-        frame.function = function;
+        frame.functionIndex = function;
         frame.base = base;
         frame.pc = 0;
         frame.wantedResults = wantedResults;
         frame.prototype = prototype;
-        frame.tailCalls = 0;
+        frame.tailCallCount = 0;
         int top = base + prototype.stackSize;
         for (int i = coroutine.top; i < top; i++) {
             stack[i] = null;
@@ -185,7 +187,7 @@ final class Interpreter {
         int base = coroutine.top;
         int first = base - count;
         LuaTable rest = null;
-        if (prototype.needsArg) {
+        if (prototype.needsArgTable) {
             rest = new LuaTable(coroutine.run(), count - parameters, 1);
             for (int i = parameters; i < count; i++) {
                 rest.put(coroutine.run(), i - parameters + 1, stack[first + i]);
@@ -205,10 +207,10 @@ final class Interpreter {
     /// Ends the innermost call: its results, from `firstResult` to the top of the stack, replace the function.
     ///
     /// @return whether the caller wants all results, in which case the top of the stack shows their number
-    static boolean leave(Coroutine coroutine, int firstResult) {
-        var frame = coroutine.frames[coroutine.depth--];
+    static boolean leaveCall(Coroutine coroutine, int firstResult) {
+        var frame = coroutine.frames[coroutine.callDepth--];
         var stack = coroutine.stack;
-        int to = frame.function;
+        int to = frame.functionIndex;
         int from = firstResult;
         int wantedResults = frame.wantedResults;
         int left = wantedResults;
@@ -228,7 +230,7 @@ final class Interpreter {
         if (coroutine.hasOpenUpvalues()) {
             coroutine.closeUpvalues(frame.base);
         }
-        leave(coroutine, firstResult);
+        leaveCall(coroutine, firstResult);
     }
 
     /// Executes the innermost function and those that it calls, until the number of calls is below `entryDepth` or
@@ -237,7 +239,7 @@ final class Interpreter {
     static void execute(LuaRun run, Coroutine coroutine, int entryDepth) {
         var globals = run.globals();
         while (true) {
-            var frame = coroutine.frames[coroutine.depth];
+            var frame = coroutine.frames[coroutine.callDepth];
             var closure = closureOf(coroutine, frame);
             var prototype = closure.prototype;
             int[] code = prototype.code;
@@ -276,7 +278,7 @@ final class Interpreter {
                         stack[a] = value;
                     }
                     case Op.GETTABLE -> {
-                        var key = operand(stack, constants, base, i >>> 14 & 0x1ff);
+                        var key = operandValue(stack, constants, base, i >>> 14 & 0x1ff);
                         var table = stack[base + (i >>> 23)];
                         Object value = null;
                         if (!(table instanceof LuaTable direct)
@@ -294,8 +296,8 @@ final class Interpreter {
                     }
                     case Op.SETUPVAL -> closure.upvalues[i >>> 23].set(stack[a]);
                     case Op.SETTABLE -> {
-                        var key = operand(stack, constants, base, i >>> 23);
-                        var value = operand(stack, constants, base, i >>> 14 & 0x1ff);
+                        var key = operandValue(stack, constants, base, i >>> 23);
+                        var value = operandValue(stack, constants, base, i >>> 14 & 0x1ff);
                         frame.pc = pc;
                         if (stack[a] instanceof LuaTable table && table.metatable == null) {
                             table.put(run, key, value);
@@ -313,43 +315,43 @@ final class Interpreter {
                         stack[a + 1] = object;
                         frame.pc = pc;
                         var value = Operations.index(
-                                run, object, operand(stack, constants, base, i >>> 14 & 0x1ff), i >>> 23);
+                                run, object, operandValue(stack, constants, base, i >>> 14 & 0x1ff), i >>> 23);
                         stack = coroutine.stack;
                         stack[a] = value;
                     }
                     case Op.ADD -> {
-                        if (operand(stack, constants, base, i >>> 23) instanceof Double x
-                                && operand(stack, constants, base, i >>> 14 & 0x1ff) instanceof Double y) {
+                        if (operandValue(stack, constants, base, i >>> 23) instanceof Double x
+                                && operandValue(stack, constants, base, i >>> 14 & 0x1ff) instanceof Double y) {
                             stack[a] = x + y;
                         } else {
                             frame.pc = pc;
-                            arithmetic(run, coroutine, constants, base, i);
+                            executeArithmetic(run, coroutine, constants, base, i);
                             stack = coroutine.stack;
                         }
                     }
                     case Op.SUB -> {
-                        if (operand(stack, constants, base, i >>> 23) instanceof Double x
-                                && operand(stack, constants, base, i >>> 14 & 0x1ff) instanceof Double y) {
+                        if (operandValue(stack, constants, base, i >>> 23) instanceof Double x
+                                && operandValue(stack, constants, base, i >>> 14 & 0x1ff) instanceof Double y) {
                             stack[a] = x - y;
                         } else {
                             frame.pc = pc;
-                            arithmetic(run, coroutine, constants, base, i);
+                            executeArithmetic(run, coroutine, constants, base, i);
                             stack = coroutine.stack;
                         }
                     }
                     case Op.MUL -> {
-                        if (operand(stack, constants, base, i >>> 23) instanceof Double x
-                                && operand(stack, constants, base, i >>> 14 & 0x1ff) instanceof Double y) {
+                        if (operandValue(stack, constants, base, i >>> 23) instanceof Double x
+                                && operandValue(stack, constants, base, i >>> 14 & 0x1ff) instanceof Double y) {
                             stack[a] = x * y;
                         } else {
                             frame.pc = pc;
-                            arithmetic(run, coroutine, constants, base, i);
+                            executeArithmetic(run, coroutine, constants, base, i);
                             stack = coroutine.stack;
                         }
                     }
                     case Op.DIV, Op.MOD, Op.POW -> {
                         frame.pc = pc;
-                        arithmetic(run, coroutine, constants, base, i);
+                        executeArithmetic(run, coroutine, constants, base, i);
                         stack = coroutine.stack;
                     }
                     case Op.UNM -> {
@@ -398,8 +400,8 @@ final class Interpreter {
                         }
                     }
                     case Op.EQ -> {
-                        var x = operand(stack, constants, base, i >>> 23);
-                        var y = operand(stack, constants, base, i >>> 14 & 0x1ff);
+                        var x = operandValue(stack, constants, base, i >>> 23);
+                        var y = operandValue(stack, constants, base, i >>> 14 & 0x1ff);
                         frame.pc = pc;
                         if (Operations.equals(run, x, y) != ((i >>> 6 & 0xff) != 0)) {
                             pc++;
@@ -407,8 +409,8 @@ final class Interpreter {
                         stack = coroutine.stack;
                     }
                     case Op.LT -> {
-                        var x = operand(stack, constants, base, i >>> 23);
-                        var y = operand(stack, constants, base, i >>> 14 & 0x1ff);
+                        var x = operandValue(stack, constants, base, i >>> 23);
+                        var y = operandValue(stack, constants, base, i >>> 14 & 0x1ff);
                         frame.pc = pc;
                         if (Operations.isLess(run, x, y) != ((i >>> 6 & 0xff) != 0)) {
                             pc++;
@@ -416,8 +418,8 @@ final class Interpreter {
                         stack = coroutine.stack;
                     }
                     case Op.LE -> {
-                        var x = operand(stack, constants, base, i >>> 23);
-                        var y = operand(stack, constants, base, i >>> 14 & 0x1ff);
+                        var x = operandValue(stack, constants, base, i >>> 23);
+                        var y = operandValue(stack, constants, base, i >>> 14 & 0x1ff);
                         frame.pc = pc;
                         if (Operations.isLessOrEqual(run, x, y) != ((i >>> 6 & 0xff) != 0)) {
                             pc++;
@@ -445,7 +447,7 @@ final class Interpreter {
                         }
                         frame.pc = pc;
                         int wantedResults = (i >>> 14 & 0x1ff) - 1;
-                        int outcome = enter(run, coroutine, a, wantedResults);
+                        int outcome = enterCall(run, coroutine, a, wantedResults);
                         if (outcome == ENTERED) {
                             break inFunction;
                         }
@@ -463,7 +465,7 @@ final class Interpreter {
                             coroutine.top = a + count;
                         }
                         frame.pc = pc;
-                        int outcome = prepare(run, coroutine, a, ALL_RESULTS);
+                        int outcome = prepareCall(run, coroutine, a, ALL_RESULTS);
                         if (outcome == ENTERED) {
                             replaceCaller(coroutine, frame);
                             if (!continueCompiled(run, coroutine, frame, entryDepth, null)) {
@@ -484,12 +486,12 @@ final class Interpreter {
                         if (coroutine.hasOpenUpvalues()) {
                             coroutine.closeUpvalues(base);
                         }
-                        boolean wantsAllResults = leave(coroutine, a);
-                        if (coroutine.depth < entryDepth) {
+                        boolean wantsAllResults = leaveCall(coroutine, a);
+                        if (coroutine.callDepth < entryDepth) {
                             return;
                         }
                         if (!wantsAllResults) {
-                            coroutine.top = coroutine.frames[coroutine.depth].top;
+                            coroutine.top = coroutine.frames[coroutine.callDepth].top;
                         }
                         break inFunction;
                     }
@@ -538,7 +540,7 @@ final class Interpreter {
                     }
                     case Op.CLOSE -> coroutine.closeUpvalues(a);
                     case Op.CLOSURE -> {
-                        var inner = prototype.functions[i >>> 14];
+                        var inner = prototype.nestedFunctions[i >>> 14];
                         frame.pc = pc;
                         stack[a] = createClosure(run, coroutine, closure, pc - 1, base);
                         pc += inner.upvalueNames.length;
@@ -558,51 +560,55 @@ final class Interpreter {
     private static boolean continueCompiled(
             LuaRun run, Coroutine coroutine, CallFrame frame, int entryDepth, @Nullable CompiledFunction loop) {
         int outcome = loop == null
-                ? start(run, coroutine)
+                ? runIfCompiled(run, coroutine)
                 : runCompiled(run, coroutine, frame, closureOf(coroutine, frame), loop);
         if (outcome == RETURNED) {
-            if (coroutine.depth < entryDepth) {
+            if (coroutine.callDepth < entryDepth) {
                 return false;
             }
             if (frame.wantedResults != ALL_RESULTS) {
-                coroutine.top = coroutine.frames[coroutine.depth].top;
+                coroutine.top = coroutine.frames[coroutine.callDepth].top;
             }
         }
         return outcome != YIELDED;
     }
 
-    private static @Nullable Object operand(
+    private static @Nullable Object operandValue(
             @Nullable Object[] stack, @Nullable Object[] constants, int base, int operand) {
-        return operand >= Op.CONSTANT ? constants[operand - Op.CONSTANT] : stack[base + operand];
+        return operand >= Op.FIRST_CONSTANT ? constants[operand - Op.FIRST_CONSTANT] : stack[base + operand];
     }
 
-    private static void arithmetic(
+    private static void executeArithmetic(
             LuaRun run, Coroutine coroutine, @Nullable Object[] constants, int base, int instruction) {
         int b = Op.b(instruction);
         int c = Op.c(instruction);
-        var x = operand(coroutine.stack, constants, base, b);
-        var y = operand(coroutine.stack, constants, base, c);
+        var x = operandValue(coroutine.stack, constants, base, b);
+        var y = operandValue(coroutine.stack, constants, base, c);
         Object result = x instanceof Double left && y instanceof Double right
                 ? (Object) Arithmetic.of(Op.of(instruction), left, right, run.isRepeatable())
                 : Operations.arithmetic(
-                        run, Op.of(instruction), x, y, b < Op.CONSTANT ? b : -1, c < Op.CONSTANT ? c : -1);
+                        run, Op.of(instruction), x, y, b < Op.FIRST_CONSTANT ? b : -1, c < Op.FIRST_CONSTANT ? c : -1);
         coroutine.stack[base + Op.a(instruction)] = result;
     }
 
     /// Makes the new function replace its caller, for a tail call.
     private static void replaceCaller(Coroutine coroutine, CallFrame caller) {
-        var callee = coroutine.frames[coroutine.depth];
+        var callee = coroutine.frames[coroutine.callDepth];
         coroutine.closeUpvalues(caller.base);
-        int shift = callee.function - caller.function;
+        int shift = callee.functionIndex - caller.functionIndex;
         System.arraycopy(
-                coroutine.stack, callee.function, coroutine.stack, caller.function, coroutine.top - callee.function);
+                coroutine.stack,
+                callee.functionIndex,
+                coroutine.stack,
+                caller.functionIndex,
+                coroutine.top - callee.functionIndex);
         caller.base = callee.base - shift;
         caller.top = callee.top - shift;
         caller.pc = 0;
         caller.prototype = callee.prototype;
-        caller.tailCalls++;
+        caller.tailCallCount++;
         coroutine.top = caller.top;
-        coroutine.depth--;
+        coroutine.callDepth--;
     }
 
     /// Calls the iterator of a generic `for` loop. Its results become the loop's variables, which follow the loop's
@@ -637,26 +643,26 @@ final class Interpreter {
     /// Creates the closure for the CLOSURE instruction at `pc`.
     static LuaClosure createClosure(LuaRun run, Coroutine coroutine, LuaClosure outer, int pc, int base) {
         int[] code = outer.prototype.code;
-        var inner = outer.profile.functions[Op.bx(code[pc])];
-        run.charge(LuaClosure.bytes(inner.prototype));
+        var inner = outer.profile.nestedProfiles[Op.bx(code[pc])];
+        run.charge(LuaClosure.heapBytes(inner.prototype));
         var closure = new LuaClosure(inner);
         for (int i = 0; i < closure.upvalues.length; i++) {
             int capture = code[pc + 1 + i];
             closure.upvalues[i] = Op.of(capture) == Op.GETUPVAL
                     ? outer.upvalues[Op.b(capture)]
-                    : coroutine.openUpvalue(base + Op.b(capture));
+                    : coroutine.findOrCreateUpvalue(base + Op.b(capture));
         }
         return closure;
     }
 
     static void copyVarargs(Coroutine coroutine, CallFrame frame, int at, int wantedResults) {
-        int first = frame.function + 1 + Objects.requireNonNull(frame.prototype).parameterCount;
+        int first = frame.functionIndex + 1 + Objects.requireNonNull(frame.prototype).parameterCount;
         int available = frame.base - first;
         int count = wantedResults;
         if (wantedResults == ALL_RESULTS) {
             count = available;
             coroutine.top = at;
-            coroutine.reserve(count);
+            coroutine.reserveStack(count);
             coroutine.top = at + count;
         }
         var stack = coroutine.stack;

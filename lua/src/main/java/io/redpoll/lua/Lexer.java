@@ -6,81 +6,81 @@ import java.util.HashMap;
 
 /// Splits a text into tokens, with one token of lookahead.
 final class Lexer {
-    private static final int END = -1;
-    private static final int NONE = 0;
+    private static final int END_OF_INPUT = -1;
+    private static final int NO_TOKEN = 0;
     private static final int BYTES_BETWEEN_CHECKS = 64 << 10;
 
     /// The heap memory of a string, constant or variable, with its entries in the compiler's lists and maps.
     static final int ENTRY_BYTES = 80;
 
     private final byte[] source;
-    private final String chunk;
-    private final CompilerMemoryCheck check;
-    private int at;
+    private final String chunkName;
+    private final CompilerMemoryCheck memoryCheck;
+    private int position;
     /// The next character; END after the last one.
-    private int current;
+    private int currentChar;
 
-    private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
-    private final HashMap<LuaString, LuaString> strings = new HashMap<>();
+    private final ByteArrayOutputStream tokenText = new ByteArrayOutputStream();
+    private final HashMap<LuaString, LuaString> internedStrings = new HashMap<>();
 
     int line = 1;
     /// The line of the previous token.
-    int lastLine = 1;
+    int previousTokenLine = 1;
 
     /// The current token with its value.
-    int token = NONE;
+    int token = NO_TOKEN;
 
-    LuaString string = LuaString.EMPTY;
-    double number;
+    LuaString tokenString = LuaString.EMPTY;
+    double tokenNumber;
 
     /// The compiler's memory so far, and the amount that the last check has allowed.
     private long usedBytes;
 
-    private long checkedBytes;
+    private long allowedBytes;
 
-    private int aheadToken = NONE;
+    private int aheadToken = NO_TOKEN;
     private LuaString aheadString = LuaString.EMPTY;
     private double aheadNumber;
 
-    Lexer(LuaString source, LuaString name, CompilerMemoryCheck check) {
-        this.check = check;
+    Lexer(LuaString source, LuaString name, CompilerMemoryCheck memoryCheck) {
+        this.memoryCheck = memoryCheck;
         this.source = source.bytes();
-        this.chunk = DebugInfo.shortSource(name, DebugInfo.LONG_SOURCE_CHARACTERS_MAX);
+        this.chunkName = DebugInfo.shortSource(name, DebugInfo.LONG_SOURCE_CHARACTERS_MAX);
         advance();
     }
 
     /// Takes the next token as the current one.
-    void next() throws LuaSyntaxError {
-        lastLine = line;
-        if (aheadToken != NONE) {
+    void nextToken() throws LuaSyntaxError {
+        previousTokenLine = line;
+        if (aheadToken != NO_TOKEN) {
             token = aheadToken;
-            string = aheadString;
-            number = aheadNumber;
-            aheadToken = NONE;
+            tokenString = aheadString;
+            tokenNumber = aheadNumber;
+            aheadToken = NO_TOKEN;
         } else {
-            token = read();
+            token = readToken();
         }
     }
 
     /// The kind of the token after the current one.
     int lookahead() throws LuaSyntaxError {
-        var currentString = string;
-        double currentNumber = number;
-        aheadToken = read();
-        aheadString = string;
-        aheadNumber = number;
-        string = currentString;
-        number = currentNumber;
+        var currentString = tokenString;
+        double currentNumber = tokenNumber;
+        aheadToken = readToken();
+        aheadString = tokenString;
+        aheadNumber = tokenNumber;
+        tokenString = currentString;
+        tokenNumber = currentNumber;
         return aheadToken;
     }
 
     /// Counts memory that any part of the compiler is about to allocate.
-    void charge(long bytes) {
+    void chargeMemory(long bytes) {
         usedBytes += bytes;
-        if (usedBytes > checkedBytes) {
+        if (usedBytes > allowedBytes) {
             long nextCheckBytes = usedBytes + Math.min(usedBytes, BYTES_BETWEEN_CHECKS);
-            check.grows(nextCheckBytes, nextCheckBytes - checkedBytes);
-            checkedBytes = nextCheckBytes;
+            memoryCheck.beforeGrowth(nextCheckBytes, nextCheckBytes - allowedBytes);
+            allowedBytes = nextCheckBytes;
         }
     }
 
@@ -91,7 +91,7 @@ final class Lexer {
 
     /// An error whose message does not name a token.
     LuaSyntaxError errorWithoutToken(String message) {
-        return new LuaSyntaxError(DebugInfo.fromLatin1(chunk + ":" + line + ": " + message));
+        return new LuaSyntaxError(DebugInfo.fromLatin1(chunkName + ":" + line + ": " + message));
     }
 
     private LuaSyntaxError errorNear(String message, int kind) {
@@ -100,7 +100,7 @@ final class Lexer {
         }
         String near = switch (kind) {
             case Token.NAME, Token.STRING, Token.NUMBER -> {
-                String text = buffer.toString(StandardCharsets.ISO_8859_1);
+                String text = tokenText.toString(StandardCharsets.ISO_8859_1);
                 int nul = text.indexOf(0);
                 yield text.substring(0, Math.min(nul < 0 ? text.length() : nul, LuaString.EXCERPT_BYTES_MAX));
             }
@@ -110,24 +110,24 @@ final class Lexer {
     }
 
     private void advance() {
-        current = at < source.length ? source[at++] & 0xff : END;
+        currentChar = position < source.length ? source[position++] & 0xff : END_OF_INPUT;
     }
 
-    private void save() {
-        buffer.write(current);
+    private void saveAndAdvance() {
+        tokenText.write(currentChar);
         advance();
     }
 
-    private boolean saveIf(char first, char second) {
-        if (current != first && current != second) {
+    private boolean saveIfEither(char first, char second) {
+        if (currentChar != first && currentChar != second) {
             return false;
         }
-        save();
+        saveAndAdvance();
         return true;
     }
 
     private boolean isNewline() {
-        return current == '\n' || current == '\r';
+        return currentChar == '\n' || currentChar == '\r';
     }
 
     private static boolean isDigit(int c) {
@@ -138,33 +138,33 @@ final class Lexer {
         return ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '_';
     }
 
-    private void newline() {
-        int first = current;
+    private void skipNewline() {
+        int first = currentChar;
         advance();
-        if (isNewline() && current != first) {
+        if (isNewline() && currentChar != first) {
             advance();
         }
         line++;
     }
 
-    private int read() throws LuaSyntaxError {
-        buffer.reset();
+    private int readToken() throws LuaSyntaxError {
+        tokenText.reset();
         while (true) {
-            switch (current) {
-                case '\n', '\r' -> newline();
+            switch (currentChar) {
+                case '\n', '\r' -> skipNewline();
                 case ' ', '\t', 0x0b, '\f' -> advance();
                 case '-' -> {
                     advance();
-                    if (current != '-') {
+                    if (currentChar != '-') {
                         return '-';
                     }
                     advance();
-                    comment();
+                    skipComment();
                 }
                 case '[' -> {
-                    int level = bracket();
+                    int level = readBracketLevel();
                     if (level >= 0) {
-                        longString(level, false);
+                        readLongString(level, false);
                         return Token.STRING;
                     }
                     if (level == -1) {
@@ -173,25 +173,25 @@ final class Lexer {
                     throw errorNear("invalid long string delimiter", Token.STRING);
                 }
                 case '=' -> {
-                    return orEqual('=', Token.EQ);
+                    return readOptionalEqualSign('=', Token.EQ);
                 }
                 case '<' -> {
-                    return orEqual('<', Token.LE);
+                    return readOptionalEqualSign('<', Token.LE);
                 }
                 case '>' -> {
-                    return orEqual('>', Token.GE);
+                    return readOptionalEqualSign('>', Token.GE);
                 }
                 case '~' -> {
-                    return orEqual('~', Token.NE);
+                    return readOptionalEqualSign('~', Token.NE);
                 }
                 case '"', '\'' -> {
-                    quoted(current);
+                    readQuotedString(currentChar);
                     return Token.STRING;
                 }
                 case '.' -> {
-                    return dots();
+                    return readDotToken();
                 }
-                case END -> {
+                case END_OF_INPUT -> {
                     return Token.END_OF_SOURCE;
                 }
                 default -> {
@@ -201,190 +201,190 @@ final class Lexer {
         }
     }
 
-    private int orEqual(int alone, int withEqual) {
+    private int readOptionalEqualSign(int alone, int withEqual) {
         advance();
-        if (current != '=') {
+        if (currentChar != '=') {
             return alone;
         }
         advance();
         return withEqual;
     }
 
-    private int dots() throws LuaSyntaxError {
-        save();
-        if (saveIf('.', '.')) {
-            return saveIf('.', '.') ? Token.DOTS : Token.CONCAT;
+    private int readDotToken() throws LuaSyntaxError {
+        saveAndAdvance();
+        if (saveIfEither('.', '.')) {
+            return saveIfEither('.', '.') ? Token.DOTS : Token.CONCAT;
         }
-        if (!isDigit(current)) {
+        if (!isDigit(currentChar)) {
             return '.';
         }
-        numeral();
+        readNumber();
         return Token.NUMBER;
     }
 
     private int readOtherToken() throws LuaSyntaxError {
-        if (isDigit(current)) {
-            numeral();
+        if (isDigit(currentChar)) {
+            readNumber();
             return Token.NUMBER;
         }
-        if (isLetter(current)) {
+        if (isLetter(currentChar)) {
             do {
-                save();
-            } while (isLetter(current) || isDigit(current));
-            string = interned(buffer.toByteArray(), 0, buffer.size());
-            return Token.ofWord(string);
+                saveAndAdvance();
+            } while (isLetter(currentChar) || isDigit(currentChar));
+            tokenString = intern(tokenText.toByteArray(), 0, tokenText.size());
+            return Token.ofWord(tokenString);
         }
-        int single = current;
+        int single = currentChar;
         advance();
         return single;
     }
 
-    private void numeral() throws LuaSyntaxError {
-        while (isDigit(current) || current == '.') {
-            save();
+    private void readNumber() throws LuaSyntaxError {
+        while (isDigit(currentChar) || currentChar == '.') {
+            saveAndAdvance();
         }
-        if (saveIf('e', 'E')) {
-            saveIf('+', '-');
+        if (saveIfEither('e', 'E')) {
+            saveIfEither('+', '-');
         }
-        while (isLetter(current) || isDigit(current)) {
-            save();
+        while (isLetter(currentChar) || isDigit(currentChar)) {
+            saveAndAdvance();
         }
-        var value = LuaNumbers.parse(LuaString.wrap(buffer.toByteArray()));
+        var value = LuaNumbers.parse(LuaString.wrap(tokenText.toByteArray()));
         if (value == null) {
             throw errorNear("malformed number", Token.NUMBER);
         }
-        number = value;
+        tokenNumber = value;
     }
 
-    private void comment() throws LuaSyntaxError {
-        if (current == '[') {
-            int level = bracket();
-            buffer.reset();
+    private void skipComment() throws LuaSyntaxError {
+        if (currentChar == '[') {
+            int level = readBracketLevel();
+            tokenText.reset();
             if (level >= 0) {
-                longString(level, true);
-                buffer.reset();
+                readLongString(level, true);
+                tokenText.reset();
                 return;
             }
         }
-        while (!isNewline() && current != END) {
+        while (!isNewline() && currentChar != END_OF_INPUT) {
             advance();
         }
     }
 
     /// Reads a bracket and the equal signs after it. Returns the number n of equal signs if the same bracket follows,
     /// otherwise -n - 1.
-    private int bracket() {
-        int first = current;
+    private int readBracketLevel() {
+        int first = currentChar;
         int count = 0;
-        save();
-        while (current == '=') {
-            save();
+        saveAndAdvance();
+        while (currentChar == '=') {
+            saveAndAdvance();
             count++;
         }
-        return current == first ? count : -count - 1;
+        return currentChar == first ? count : -count - 1;
     }
 
-    private void longString(int level, boolean isComment) throws LuaSyntaxError {
-        save();
+    private void readLongString(int level, boolean isComment) throws LuaSyntaxError {
+        saveAndAdvance();
         if (isNewline()) {
-            newline();
+            skipNewline();
         }
         while (true) {
-            switch (current) {
-                case END ->
+            switch (currentChar) {
+                case END_OF_INPUT ->
                     throw errorNear(
                             isComment ? "unfinished long comment" : "unfinished long string", Token.END_OF_SOURCE);
                 case ']' -> {
-                    if (bracket() == level) {
-                        save();
+                    if (readBracketLevel() == level) {
+                        saveAndAdvance();
                         if (!isComment) {
-                            string = interned(buffer.toByteArray(), 2 + level, buffer.size() - 2 - level);
+                            tokenString = intern(tokenText.toByteArray(), 2 + level, tokenText.size() - 2 - level);
                         }
                         return;
                     }
                 }
                 case '\n', '\r' -> {
-                    buffer.write('\n');
-                    newline();
+                    tokenText.write('\n');
+                    skipNewline();
                     if (isComment) {
-                        buffer.reset();
+                        tokenText.reset();
                     }
                 }
                 default -> {
                     if (isComment) {
                         advance();
                     } else {
-                        save();
+                        saveAndAdvance();
                     }
                 }
             }
         }
     }
 
-    private void quoted(int quote) throws LuaSyntaxError {
-        save();
-        while (current != quote) {
-            switch (current) {
-                case END -> throw errorNear("unfinished string", Token.END_OF_SOURCE);
+    private void readQuotedString(int quote) throws LuaSyntaxError {
+        saveAndAdvance();
+        while (currentChar != quote) {
+            switch (currentChar) {
+                case END_OF_INPUT -> throw errorNear("unfinished string", Token.END_OF_SOURCE);
                 case '\n', '\r' -> throw errorNear("unfinished string", Token.STRING);
-                case '\\' -> escape();
-                default -> save();
+                case '\\' -> readEscape();
+                default -> saveAndAdvance();
             }
         }
-        save();
-        string = interned(buffer.toByteArray(), 1, buffer.size() - 1);
+        saveAndAdvance();
+        tokenString = intern(tokenText.toByteArray(), 1, tokenText.size() - 1);
     }
 
-    private void escape() throws LuaSyntaxError {
+    private void readEscape() throws LuaSyntaxError {
         advance();
-        switch (current) {
-            case 'a' -> escaped(7);
-            case 'b' -> escaped('\b');
-            case 'f' -> escaped('\f');
-            case 'n' -> escaped('\n');
-            case 'r' -> escaped('\r');
-            case 't' -> escaped('\t');
-            case 'v' -> escaped(11);
+        switch (currentChar) {
+            case 'a' -> saveEscapedByte(7);
+            case 'b' -> saveEscapedByte('\b');
+            case 'f' -> saveEscapedByte('\f');
+            case 'n' -> saveEscapedByte('\n');
+            case 'r' -> saveEscapedByte('\r');
+            case 't' -> saveEscapedByte('\t');
+            case 'v' -> saveEscapedByte(11);
             case '\n', '\r' -> {
-                buffer.write('\n');
-                newline();
+                tokenText.write('\n');
+                skipNewline();
             }
-            case END -> {}
+            case END_OF_INPUT -> {}
             default -> {
-                if (isDigit(current)) {
-                    decimalEscape();
+                if (isDigit(currentChar)) {
+                    readDecimalEscape();
                 } else {
-                    save();
+                    saveAndAdvance();
                 }
             }
         }
     }
 
-    private void escaped(int value) {
-        buffer.write(value);
+    private void saveEscapedByte(int value) {
+        tokenText.write(value);
         advance();
     }
 
-    private void decimalEscape() throws LuaSyntaxError {
+    private void readDecimalEscape() throws LuaSyntaxError {
         int value = 0;
-        for (int i = 0; i < 3 && isDigit(current); i++) {
-            value = 10 * value + current - '0';
+        for (int i = 0; i < 3 && isDigit(currentChar); i++) {
+            value = 10 * value + currentChar - '0';
             advance();
         }
         if (value > 255) {
             throw errorNear("escape sequence too large", Token.STRING);
         }
-        buffer.write(value);
+        tokenText.write(value);
     }
 
     /// Returns the same object for all equal strings of a chunk, so that keys of tables are usually found by identity.
-    private LuaString interned(byte[] bytes, int from, int to) {
+    private LuaString intern(byte[] bytes, int from, int to) {
         var value = LuaString.copyOf(bytes, from, to);
-        var existing = strings.putIfAbsent(value, value);
+        var existing = internedStrings.putIfAbsent(value, value);
         if (existing != null) {
             return existing;
         }
-        charge((long) ENTRY_BYTES + value.length());
+        chargeMemory((long) ENTRY_BYTES + value.length());
         return value;
     }
 }

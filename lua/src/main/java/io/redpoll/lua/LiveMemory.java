@@ -11,18 +11,18 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Read-only tables are shared, so they do not count, except for the content of the table of globals. Values that only
 /// the Java variables of a host function refer to are not found; such a function reports large values with
-/// [LuaRun#hold(long)].
+/// [LuaRun#holdBytes(long)].
 final class LiveMemory {
-    private static final AtomicInteger VISITS = new AtomicInteger();
+    private static final AtomicInteger TRAVERSAL_COUNTER = new AtomicInteger();
 
     /// The number of this traversal, with which it marks what it has counted.
-    final int visit = VISITS.incrementAndGet();
+    final int traversalId = TRAVERSAL_COUNTER.incrementAndGet();
 
-    private final ArrayDeque<LuaObject> pending = new ArrayDeque<>();
-    private final Set<Prototype> prototypes = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final ArrayDeque<LuaObject> unvisitedObjects = new ArrayDeque<>();
+    private final Set<Prototype> countedPrototypes = Collections.newSetFromMap(new IdentityHashMap<>());
     private final long bytesMax;
     private long bytes;
-    private long slotBytes;
+    private long tableAndStackBytes;
 
     /// @param bytesMax counting stops above this size
     LiveMemory(long bytesMax) {
@@ -34,8 +34,8 @@ final class LiveMemory {
     }
 
     /// The part of [#bytes()] that is for tables and stacks.
-    long slotBytes() {
-        return slotBytes;
+    long tableAndStackBytes() {
+        return tableAndStackBytes;
     }
 
     boolean isAboveLimit() {
@@ -47,27 +47,27 @@ final class LiveMemory {
     }
 
     /// Adds the size of a table or a stack.
-    void addSlots(long moreBytes) {
+    void addTableOrStackBytes(long moreBytes) {
         bytes += moreBytes;
-        slotBytes += moreBytes;
+        tableAndStackBytes += moreBytes;
     }
 
     /// Counts a value, unless it was counted before. Its references are left to [#visitNext()].
-    void reach(@Nullable Object value) {
+    void countValue(@Nullable Object value) {
         if (isAboveLimit()) {
             return;
         }
         switch (value) {
             case LuaString string -> {
-                if (string.visit != visit) {
-                    string.visit = visit;
+                if (string.lastTraversalId != traversalId) {
+                    string.lastTraversalId = traversalId;
                     bytes += LuaString.OVERHEAD_BYTES + string.length();
                 }
             }
             case LuaObject object -> {
-                if (object.visit != visit && !object.isShared()) {
-                    object.visit = visit;
-                    pending.add(object);
+                if (object.lastTraversalId != traversalId && !object.isShared()) {
+                    object.lastTraversalId = traversalId;
+                    unvisitedObjects.add(object);
                     object.countSize(this);
                 }
             }
@@ -77,37 +77,37 @@ final class LiveMemory {
     }
 
     /// Counts what an object refers to, even if the object itself is shared.
-    void reachContentOf(LuaObject object) {
-        pending.add(object);
+    void countContentOf(LuaObject object) {
+        unvisitedObjects.add(object);
     }
 
-    boolean hasPending() {
-        return !pending.isEmpty();
+    boolean hasUnvisitedObjects() {
+        return !unvisitedObjects.isEmpty();
     }
 
     /// Counts the references of the next object that was reached.
     void visitNext() {
-        pending.remove().countReferences(this);
+        unvisitedObjects.remove().countReferences(this);
     }
 
     /// Code is shared by closures and by runs; it counts for each run that can call it.
-    void reachCode(Prototype prototype) {
-        if (!prototypes.add(prototype)) {
+    void countCode(Prototype prototype) {
+        if (!countedPrototypes.add(prototype)) {
             return;
         }
-        bytes += prototype.bytes();
-        reach(prototype.source);
+        bytes += prototype.heapBytes();
+        countValue(prototype.chunkName);
         for (var constant : prototype.constants) {
-            reach(constant);
+            countValue(constant);
         }
         for (var local : prototype.locals) {
-            reach(local.name());
+            countValue(local.name());
         }
         for (var name : prototype.upvalueNames) {
-            reach(name);
+            countValue(name);
         }
-        for (var inner : prototype.functions) {
-            reachCode(inner);
+        for (var inner : prototype.nestedFunctions) {
+            countCode(inner);
         }
     }
 }

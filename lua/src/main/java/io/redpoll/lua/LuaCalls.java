@@ -15,21 +15,21 @@ public final class LuaCalls {
     public static @Nullable Object[] call(LuaRun run, LuaFunction function, @Nullable Object... arguments) {
         try {
             var results = callProtected(run, function, arguments);
-            run.applyPendingChange();
+            run.applyPendingSharedChange();
             return results;
         } catch (LuaError error) {
-            run.applyPendingChange();
+            run.applyPendingSharedChange();
             throw error;
         }
     }
 
     private static @Nullable Object[] callProtected(LuaRun run, LuaFunction function, @Nullable Object[] arguments) {
-        var coroutine = run.current;
+        var coroutine = run.currentCoroutine;
         int at = coroutine.top;
         var savedState = new ProtectedCallState(run, at);
         boolean hasReturned = false;
         try {
-            coroutine.reserve(arguments.length + 1);
+            coroutine.reserveStack(arguments.length + 1);
             coroutine.push(function);
             for (var argument : arguments) {
                 coroutine.push(argument);
@@ -40,7 +40,7 @@ public final class LuaCalls {
             hasReturned = true;
             return results;
         } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
-            throw savedState.translate(failure);
+            throw savedState.toLuaError(failure);
         } finally {
             if (!hasReturned) {
                 savedState.restore();
@@ -70,7 +70,7 @@ public final class LuaCalls {
     }
 
     public static @Nullable Object callBack(HostCall caller, @Nullable Object function, @Nullable Object[] arguments) {
-        caller.coroutine().reserve(arguments.length + 1);
+        caller.coroutine().reserveStack(arguments.length + 1);
         caller.push(function);
         for (var argument : arguments) {
             caller.push(argument);

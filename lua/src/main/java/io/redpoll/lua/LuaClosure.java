@@ -15,20 +15,20 @@ public final class LuaClosure extends LuaFunction {
     }
 
     /// The memory of a closure of this function, without its code and its variables.
-    static long bytes(Prototype prototype) {
+    static long heapBytes(Prototype prototype) {
         return 48 + 8L * prototype.upvalueNames.length;
     }
 
     @Override
     void countSize(LiveMemory memory) {
-        memory.add(bytes(prototype));
-        memory.reachCode(prototype);
+        memory.add(heapBytes(prototype));
+        memory.countCode(prototype);
     }
 
     @Override
     void countReferences(LiveMemory memory) {
         for (var upvalue : upvalues) {
-            upvalue.countIn(memory);
+            upvalue.countMemory(memory);
         }
     }
 }

@@ -5,10 +5,10 @@ import org.jspecify.annotations.Nullable;
 
 /// A compiled Lua program. Immutable, so that runs on any number of threads can share it.
 public final class LuaCode {
-    final FunctionProfile main;
+    final FunctionProfile mainProfile;
 
     private LuaCode(Prototype main) {
-        this.main = new FunctionProfile(main, HotFunctions::compileLater);
+        this.mainProfile = new FunctionProfile(main, HotFunctions::compileLater);
     }
 
     /// Compiles a text. Bytecode of the reference implementation is refused like any other invalid text.
@@ -26,13 +26,13 @@ public final class LuaCode {
     /// @param level the nesting depth at which parsing starts; it counts towards the limit on syntax levels
     static LuaCode compile(LuaString source, LuaString name, int level, CompilerMemoryCheck check)
             throws LuaSyntaxError {
-        return new LuaCode(new Parser(source, name, level, check).chunk());
+        return new LuaCode(new Parser(source, name, level, check).parseChunk());
     }
 
     /// Creates the main function of the program for a run.
     public LuaFunction load(LuaRun run) {
-        run.charge(LuaClosure.bytes(main.prototype));
-        return new LuaClosure(main);
+        run.charge(LuaClosure.heapBytes(mainProfile.prototype));
+        return new LuaClosure(mainProfile);
     }
 
     /// Loads the program and calls it, like [LuaCalls#call].
@@ -46,14 +46,14 @@ public final class LuaCode {
     }
 
     /// The approximate size of the compiled code in bytes, without the content of its strings.
-    public long bytes() {
-        return bytes(main.prototype);
+    public long heapBytes() {
+        return heapBytes(mainProfile.prototype);
     }
 
-    private static long bytes(Prototype function) {
-        long bytes = function.bytes() + 40L * (function.constants.length + function.locals.length);
-        for (var inner : function.functions) {
-            bytes += bytes(inner);
+    private static long heapBytes(Prototype function) {
+        long bytes = function.heapBytes() + 40L * (function.constants.length + function.locals.length);
+        for (var inner : function.nestedFunctions) {
+            bytes += heapBytes(inner);
         }
         return bytes;
     }

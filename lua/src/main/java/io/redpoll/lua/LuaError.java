@@ -9,7 +9,7 @@ public final class LuaError extends RuntimeException {
     private static final LuaString HANDLER_FAILED = LuaString.of("error in error handling");
 
     private final transient @Nullable Object value;
-    private transient @Nullable LuaString source;
+    private transient @Nullable LuaString chunkName;
     private int line = -1;
     private boolean callsHandler = true;
 
@@ -29,7 +29,7 @@ public final class LuaError extends RuntimeException {
     }
 
     /// The error that is raised if an error handler itself fails.
-    static LuaError inHandler() {
+    static LuaError ofHandlerFailure() {
         return withoutHandler(HANDLER_FAILED);
     }
 
@@ -56,8 +56,8 @@ public final class LuaError extends RuntimeException {
 
     /// The name of the chunk of the innermost Lua function, such as `@user_script`; null if there was none. Available
     /// once the error has propagated out of the run.
-    public @Nullable String source() {
-        return source == null ? null : source.excerpt();
+    public @Nullable String chunkName() {
+        return chunkName == null ? null : chunkName.excerpt();
     }
 
     /// The current line of the innermost Lua function; -1 if there was none.
@@ -65,9 +65,9 @@ public final class LuaError extends RuntimeException {
         return line;
     }
 
-    void raisedAt(LuaString chunk, int atLine) {
-        if (source == null) {
-            source = chunk;
+    void setPositionIfAbsent(LuaString chunk, int atLine) {
+        if (chunkName == null) {
+            chunkName = chunk;
             line = atLine;
         }
     }

@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 /// Converts numbers to text and back, like Lua 5.1 with `%.14g` and `strtod`.
 public final class LuaNumbers {
     /// The digits that `%.14g` prints.
-    private static final int DIGITS = 14;
+    private static final int DEFAULT_PRECISION = 14;
     /// Whole numbers below this limit have at most `DIGITS` digits.
-    private static final long WHOLE_MAX = 100_000_000_000_000L;
+    private static final long WHOLE_NUMBER_MAX = 100_000_000_000_000L;
 
     /// NaN with its sign bit, which is the processor's result of an undefined operation.
     public static final double MINUS_NOT_A_NUMBER = Double.longBitsToDouble(0xfff8_0000_0000_0000L);
@@ -26,13 +26,17 @@ public final class LuaNumbers {
 
     /// Formats a number with `%.14g`.
     public static String format(double number) {
-        return format(number, DIGITS);
+        return format(number, DEFAULT_PRECISION);
     }
 
     /// Formats a number with `%g` and this many digits, from 1 to 99.
     public static String format(double number, int precision) {
         long whole = (long) number;
-        if (whole == number && precision == DIGITS && -WHOLE_MAX < whole && whole < WHOLE_MAX && !isMinusZero(number)) {
+        if (whole == number
+                && precision == DEFAULT_PRECISION
+                && -WHOLE_NUMBER_MAX < whole
+                && whole < WHOLE_NUMBER_MAX
+                && !isMinusZero(number)) {
             return Long.toString(whole);
         }
         if (Double.isNaN(number)) {
@@ -41,12 +45,12 @@ public final class LuaNumbers {
         if (Double.isInfinite(number)) {
             return number > 0 ? "inf" : "-inf";
         }
-        var digits = DecimalDigits.significant(Math.abs(number), precision);
+        var digits = DecimalDigits.roundToSignificant(Math.abs(number), precision);
         var text = new StringBuilder(24);
         if (isNegative(number)) {
             text.append('-');
         }
-        int exponent = digits.point() - 1;
+        int exponent = digits.pointPosition() - 1;
         if (exponent >= -4 && exponent < precision) {
             appendPlain(text, digits);
         } else {
@@ -65,26 +69,26 @@ public final class LuaNumbers {
     }
 
     private static void appendPlain(StringBuilder text, DecimalDigits digits) {
-        if (digits.point() <= 0) {
+        if (digits.pointPosition() <= 0) {
             text.append('0');
         }
-        for (int i = 0; i < digits.point(); i++) {
-            text.append((char) digits.at(i));
+        for (int i = 0; i < digits.pointPosition(); i++) {
+            text.append((char) digits.digitAt(i));
         }
-        if (digits.count() > digits.point()) {
+        if (digits.count() > digits.pointPosition()) {
             text.append('.');
-            for (int i = digits.point(); i < digits.count(); i++) {
-                text.append((char) digits.at(i));
+            for (int i = digits.pointPosition(); i < digits.count(); i++) {
+                text.append((char) digits.digitAt(i));
             }
         }
     }
 
     private static void appendScientific(StringBuilder text, DecimalDigits digits, int exponent) {
-        text.append((char) digits.at(0));
+        text.append((char) digits.digitAt(0));
         if (digits.count() > 1) {
             text.append('.');
             for (int i = 1; i < digits.count(); i++) {
-                text.append((char) digits.at(i));
+                text.append((char) digits.digitAt(i));
             }
         }
         text.append(exponent < 0 ? "e-" : "e+");
@@ -142,7 +146,7 @@ public final class LuaNumbers {
         if (at == from || (end < bytes.length && bytes[end] != 0)) {
             return null;
         }
-        return isTooLarge ? 0x1p64 : toDouble(isNegative ? -value : value);
+        return isTooLarge ? 0x1p64 : unsignedToDouble(isNegative ? -value : value);
     }
 
     private static int skipSpaces(byte[] bytes, int from) {
@@ -154,7 +158,7 @@ public final class LuaNumbers {
     }
 
     /// Converts an unsigned number of 64 bits.
-    public static double toDouble(long unsigned) {
+    public static double unsignedToDouble(long unsigned) {
         return unsigned >= 0 ? unsigned : (double) ((unsigned >>> 1) | (unsigned & 1)) * 2.0;
     }
 
@@ -163,7 +167,7 @@ public final class LuaNumbers {
         return c == ' ' || (c >= '\t' && c <= '\r');
     }
 
-    static String text(byte[] bytes, int from, int to) {
+    static String latin1Text(byte[] bytes, int from, int to) {
         return new String(bytes, from, to - from, StandardCharsets.ISO_8859_1);
     }
 }

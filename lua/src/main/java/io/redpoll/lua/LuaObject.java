@@ -4,7 +4,7 @@ package io.redpoll.lua;
 /// references.
 abstract class LuaObject {
     /// The traversal of [LiveMemory] that last counted this object.
-    int visit;
+    int lastTraversalId;
 
     /// The name that `type` returns.
     abstract String typeName();
@@ -17,6 +17,6 @@ abstract class LuaObject {
     /// Adds the size of this object, without the values that it refers to.
     abstract void countSize(LiveMemory memory);
 
-    /// Passes each value that this object keeps alive to [LiveMemory#reach].
+    /// Passes each value that this object keeps alive to [LiveMemory#countValue].
     abstract void countReferences(LiveMemory memory);
 }

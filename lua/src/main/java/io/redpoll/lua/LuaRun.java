@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// [#interrupt].
 public final class LuaRun {
     /// The default limit of a run's live memory, in bytes.
-    public static final long MEMORY_MAX = 64L << 20;
+    public static final long DEFAULT_MEMORY_BYTES_MAX = 64L << 20;
 
     /// The limit for nested calls that go through Java's stack: metamethods, `pcall`, and callbacks of library
     /// functions.
@@ -24,7 +24,7 @@ public final class LuaRun {
     private static final int AFTER_REFUSAL_BYTES = 16 << 10;
 
     private final LuaTable globals;
-    private final long memoryMax;
+    private final long memoryBytesMax;
     private final ArrayList<HostCall> hostCallPool = new ArrayList<>();
     int activeHostCalls;
     int javaCallDepth;
@@ -33,46 +33,46 @@ public final class LuaRun {
     /// See [#makeRepeatable()].
     boolean isRepeatable;
 
-    Coroutine current;
+    Coroutine currentCoroutine;
     private @Nullable LuaTable stringMetatable;
     private @Nullable Object attachment;
-    private @Nullable Runnable pendingChange;
+    private @Nullable Runnable pendingSharedChange;
 
     /// Whether a checkpoint has anything to do. Written by any thread, read at every checkpoint.
-    private volatile boolean hasRequests;
+    private volatile boolean hasCheckpointRequests;
     private volatile boolean isStopped;
-    private final AtomicReference<@Nullable Runnable> interruption = new AtomicReference<>();
+    private final AtomicReference<@Nullable Runnable> interruptAction = new AtomicReference<>();
 
-    private long memory;
+    private long usedBytes;
 
     /// The bytes that counts of the live memory have removed from `memory`.
     private long unreachableBytes;
     /// Bytes that only the Java variables of host functions refer to.
     long heldBytes;
 
-    /// See [#keep].
-    private List<LuaFunction> kept = List.of();
+    /// See [#keepFunction].
+    private List<LuaFunction> keptFunctions = List.of();
 
     private long keptBytes;
     /// When `memory` exceeds this threshold, the live memory is counted again.
-    private long countThresholdBytes;
+    private long recountThresholdBytes;
 
     private @Nullable MemoryQuota quota;
 
     /// Whether memory was refused since the quota last agreed.
-    private boolean wasRefused;
+    private boolean wasMemoryRefused;
 
     public LuaRun(LuaTable globals) {
-        this(globals, MEMORY_MAX);
+        this(globals, DEFAULT_MEMORY_BYTES_MAX);
     }
 
-    /// @param memoryMax bytes of live memory beyond which a script gets "not enough memory"
-    public LuaRun(LuaTable globals, long memoryMax) {
+    /// @param memoryBytesMax bytes of live memory beyond which a script gets "not enough memory"
+    public LuaRun(LuaTable globals, long memoryBytesMax) {
         this.globals = globals;
-        this.memoryMax = memoryMax;
-        this.countThresholdBytes = memoryMax;
-        this.current = new Coroutine(this);
-        current.status = Coroutine.Status.RUNNING;
+        this.memoryBytesMax = memoryBytesMax;
+        this.recountThresholdBytes = memoryBytesMax;
+        this.currentCoroutine = new Coroutine(this);
+        currentCoroutine.status = Coroutine.Status.RUNNING;
     }
 
     /// A run for building shared tables: without limits and globals.
@@ -83,9 +83,9 @@ public final class LuaRun {
     /// Makes the run ask for its memory, in addition to its own limit.
     ///
     /// @param grantedBytes how much it may use before it asks
-    public void limitBy(MemoryQuota shared, long grantedBytes) {
+    public void setQuota(MemoryQuota shared, long grantedBytes) {
         quota = shared;
-        countThresholdBytes = Math.min(countThresholdBytes, grantedBytes);
+        recountThresholdBytes = Math.min(recountThresholdBytes, grantedBytes);
     }
 
     /// Makes the run have the same results and need the same memory in every process.
@@ -102,11 +102,12 @@ public final class LuaRun {
 
     /// Like [LuaNumbers#asString], for code that a [repeatable][#makeRepeatable()] run can call.
     public @Nullable LuaString asString(@Nullable Object value) {
-        return LuaNumbers.asString(isRepeatable && value instanceof Double number ? (Object) visible(number) : value);
+        return LuaNumbers.asString(
+                isRepeatable && value instanceof Double number ? (Object) withRepeatableNanSign(number) : value);
     }
 
     /// The number as this run may show it: a [repeatable][#makeRepeatable()] run hides the sign of NaN.
-    public double visible(double number) {
+    public double withRepeatableNanSign(double number) {
         return isRepeatable && Double.isNaN(number) ? Double.NaN : number;
     }
 
@@ -127,15 +128,15 @@ public final class LuaRun {
         attachment = value;
     }
 
-    /// The change that [#setPendingChange] has set during the present call; null if there is none.
-    public @Nullable Runnable pendingChange() {
-        return pendingChange;
+    /// The change that [#setPendingSharedChange] has set during the present call; null if there is none.
+    public @Nullable Runnable pendingSharedChange() {
+        return pendingSharedChange;
     }
 
     /// Sets a change of state that all runs share. It is applied when [LuaCalls#call] returns or throws a
     /// [LuaError], so that other runs never see the intermediate states. It is dropped if the run is aborted.
-    public void setPendingChange(Runnable change) {
-        pendingChange = change;
+    public void setPendingSharedChange(Runnable change) {
+        pendingSharedChange = change;
     }
 
     /// The metatable of all strings of this run.
@@ -152,42 +153,42 @@ public final class LuaRun {
         };
     }
 
-    void applyPendingChange() {
-        if (pendingChange != null) {
-            pendingChange.run();
-            pendingChange = null;
+    void applyPendingSharedChange() {
+        if (pendingSharedChange != null) {
+            pendingSharedChange.run();
+            pendingSharedChange = null;
         }
     }
 
     /// Stops the run permanently at its next checkpoint. Can be called from any thread.
     public void stop() {
         isStopped = true;
-        hasRequests = true;
+        hasCheckpointRequests = true;
     }
 
     /// Runs a task on the run's own thread at its next checkpoint. Can be called from any thread; if several tasks are
     /// pending, only the last one runs.
     public void interrupt(Runnable action) {
-        interruption.set(action);
-        hasRequests = true;
+        interruptAction.set(action);
+        hasCheckpointRequests = true;
     }
 
     /// Handles pending requests to stop or interrupt the run. Any long-running code must call this often.
     ///
     /// @throws LuaStopped if the run was stopped
     public void checkpoint() {
-        if (hasRequests) {
+        if (hasCheckpointRequests) {
             handleRequests();
         }
     }
 
     private void handleRequests() {
-        hasRequests = false;
+        hasCheckpointRequests = false;
         if (isStopped) {
-            hasRequests = true;
+            hasCheckpointRequests = true;
             throw new LuaStopped();
         }
-        var action = interruption.getAndSet(null);
+        var action = interruptAction.getAndSet(null);
         if (action != null) {
             action.run();
         }
@@ -200,115 +201,116 @@ public final class LuaRun {
     /// @throws LuaError "not enough memory"
     public void charge(long bytes) {
         assert bytes >= 0;
-        memory += bytes;
-        if (memory > countThresholdBytes) {
-            countMemory(bytes);
+        usedBytes += bytes;
+        if (usedBytes > recountThresholdBytes) {
+            enforceMemoryLimit(bytes);
         }
     }
 
-    private void countMemory(long newBytes) {
-        if (newBytes > memoryMax) {
-            memory -= newBytes;
+    private void enforceMemoryLimit(long newBytes) {
+        if (newBytes > memoryBytesMax) {
+            usedBytes -= newBytes;
             throw LuaError.ofMemory();
         }
-        long doubled = Math.min(memoryMax, 2 * memory);
+        long doubled = Math.min(memoryBytesMax, 2 * usedBytes);
         if (quota != null
-                && memory <= memoryMax
-                && quota.isPlentiful(doubled)
-                && tryResizeQuota(doubled, newBytes, memory - newBytes)) {
-            countThresholdBytes = doubled;
+                && usedBytes <= memoryBytesMax
+                && quota.canGrantWithoutRecount(doubled)
+                && tryResizeQuota(doubled, newBytes, usedBytes - newBytes)) {
+            recountThresholdBytes = doubled;
             return;
         }
-        long allowedBytes = wasRefused
-                ? Math.clamp(countThresholdBytes - memory + newBytes, 0, AFTER_REFUSAL_BYTES)
+        long allowedBytes = wasMemoryRefused
+                ? Math.clamp(recountThresholdBytes - usedBytes + newBytes, 0, AFTER_REFUSAL_BYTES)
                 : AFTER_REFUSAL_BYTES;
         hostCallPool
                 .subList(activeHostCalls, hostCallPool.size())
                 .clear(); // an ended call still refers to its coroutine
         var count = countLiveMemory();
         long live = count.bytes() + heldBytes + keptBytes + newBytes;
-        unreachableBytes += Math.max(0, memory - live);
-        memory = live;
+        unreachableBytes += Math.max(0, usedBytes - live);
+        usedBytes = live;
         long nextThresholdBytes = quota == null
-                ? Math.max(memoryMax, memory + memoryMax / 4)
-                : memory + Math.max(memory / 4, Math.min(memoryMax, MEMORY_MAX) / 32);
-        if (memory > memoryMax || !tryResizeQuota(nextThresholdBytes, newBytes, count.slotBytes())) {
-            memory -= newBytes;
-            countThresholdBytes = Math.min(countThresholdBytes, quota == null ? memoryMax : memory + allowedBytes);
-            wasRefused = true;
+                ? Math.max(memoryBytesMax, usedBytes + memoryBytesMax / 4)
+                : usedBytes + Math.max(usedBytes / 4, Math.min(memoryBytesMax, DEFAULT_MEMORY_BYTES_MAX) / 32);
+        if (usedBytes > memoryBytesMax || !tryResizeQuota(nextThresholdBytes, newBytes, count.tableAndStackBytes())) {
+            usedBytes -= newBytes;
+            recountThresholdBytes =
+                    Math.min(recountThresholdBytes, quota == null ? memoryBytesMax : usedBytes + allowedBytes);
+            wasMemoryRefused = true;
             throw LuaError.ofMemory();
         }
-        countThresholdBytes = nextThresholdBytes;
+        recountThresholdBytes = nextThresholdBytes;
     }
 
     private LiveMemory countLiveMemory() {
         var count = new LiveMemory(Long.MAX_VALUE);
-        count.reachContentOf(globals);
-        kept.forEach(count::reach);
-        for (Coroutine coroutine = current; coroutine != null; coroutine = coroutine.resumer) {
-            count.reach(coroutine);
+        count.countContentOf(globals);
+        keptFunctions.forEach(count::countValue);
+        for (Coroutine coroutine = currentCoroutine; coroutine != null; coroutine = coroutine.resumer) {
+            count.countValue(coroutine);
         }
-        while (count.hasPending()) {
+        while (count.hasUnvisitedObjects()) {
             checkpoint();
             count.visitNext();
         }
         return count;
     }
 
-    private boolean tryResizeQuota(long bytes, long newBytes, long slotBytes) {
-        boolean isGranted = quota == null || quota.tryResize(bytes, bytes - memory + newBytes, slotBytes);
-        wasRefused &= !isGranted;
+    private boolean tryResizeQuota(long bytes, long newBytes, long tableAndStackBytes) {
+        boolean isGranted = quota == null || quota.tryResize(bytes, bytes - usedBytes + newBytes, tableAndStackBytes);
+        wasMemoryRefused &= !isGranted;
         return isGranted;
     }
 
-    /// Like [#charge(long)], for memory that the present host function [holds][#hold(long)].
+    /// Like [#charge(long)], for memory that the present host function [holds][#holdBytes(long)].
     public void chargeAndHold(long bytes) {
         charge(bytes);
-        hold(bytes);
+        holdBytes(bytes);
     }
 
     /// Counts bytes that only Java variables refer to as live memory, until the present host function ends. They
     /// were already charged.
     ///
     /// @param bytes negative to release them earlier
-    public void hold(long bytes) {
+    public void holdBytes(long bytes) {
         heldBytes += bytes;
     }
 
     /// Counts a function that the embedding program keeps as live memory, for the rest of the run.
     ///
     /// @param moreBytes what the program keeps with it, which is charged here
-    public void keep(LuaFunction function, long moreBytes) {
+    public void keepFunction(LuaFunction function, long moreBytes) {
         charge(moreBytes);
         keptBytes += moreBytes;
-        if (kept.isEmpty()) {
-            kept = new ArrayList<>();
+        if (keptFunctions.isEmpty()) {
+            keptFunctions = new ArrayList<>();
         }
-        kept.add(function);
+        keptFunctions.add(function);
     }
 
-    /// Like [#keep], instead of it, for all functions at once. The list is not copied.
-    public void keepAll(List<LuaFunction> functions) {
-        kept = functions;
+    /// Like [#keepFunction], instead of it, for all functions at once. The list is not copied.
+    public void setKeptFunctions(List<LuaFunction> functions) {
+        keptFunctions = functions;
     }
 
     /// Bytes in use, including garbage.
     public long memory() {
-        return memory;
+        return usedBytes;
     }
 
     /// Like [#memory()], including what the run cannot reach any more. A library of functions may still keep that.
     public long allocatedBytes() {
-        return memory + unreachableBytes;
+        return usedBytes + unreachableBytes;
     }
 
     /// Size in bytes of the code and variables that functions keep alive.
     ///
     /// @param bytesMax counting stops above this size, because it needs memory itself
-    public static long memoryOf(Collection<LuaFunction> functions, long bytesMax) {
+    public static long reachableBytesOf(Collection<LuaFunction> functions, long bytesMax) {
         var count = new LiveMemory(bytesMax);
-        functions.forEach(count::reach);
-        while (count.hasPending()) {
+        functions.forEach(count::countValue);
+        while (count.hasUnvisitedObjects()) {
             count.visitNext();
         }
         return count.bytes();
@@ -320,14 +322,14 @@ public final class LuaRun {
     }
 
     /// Creates a string from new bytes, and counts its memory. The bytes must not be changed any more.
-    public LuaString string(byte[] bytes) {
+    public LuaString newString(byte[] bytes) {
         chargeString(bytes.length);
         return LuaString.wrap(bytes);
     }
 
-    /// Like [#string(byte[])], for a short text.
-    public LuaString string(String text) {
-        return string(text.getBytes(StandardCharsets.UTF_8));
+    /// Like [#newString(byte[])], for a short text.
+    public LuaString newString(String text) {
+        return newString(text.getBytes(StandardCharsets.UTF_8));
     }
 
     /// Counts the memory of an error that the script is about to catch, because functions create messages without
@@ -345,7 +347,7 @@ public final class LuaRun {
 
     /// An error with the position of the innermost function, if that is a Lua function.
     LuaError error(String message) {
-        return new LuaError(current.frame().position() + message);
+        return new LuaError(currentCoroutine.currentFrame().sourcePosition() + message);
     }
 
     /// Counts a call through Java.
@@ -355,12 +357,12 @@ public final class LuaRun {
                 throw error("C stack overflow");
             }
             if (javaCallDepth >= JAVA_CALL_DEPTH_MAX + JAVA_CALL_DEPTH_MAX / 8) {
-                throw LuaError.inHandler();
+                throw LuaError.ofHandlerFailure();
             }
         }
     }
 
-    HostCall nextHostCall() {
+    HostCall acquireHostCall() {
         if (activeHostCalls == hostCallPool.size()) {
             hostCallPool.add(new HostCall(this));
         }

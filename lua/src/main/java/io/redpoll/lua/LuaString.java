@@ -20,7 +20,7 @@ public final class LuaString implements Comparable<LuaString> {
     private boolean isHashZero;
 
     /// The traversal that last counted this string. See [LiveMemory]. Runs that share the string may each count it.
-    int visit;
+    int lastTraversalId;
 
     private LuaString(byte[] bytes) {
         this.bytes = bytes;

@@ -36,14 +36,14 @@ public final class LuaTable extends LuaObject {
     /// (ltable.c) of its keys.
     private int[] nextNodes = NO_NEXT;
     /// Nodes at and above this index are in use.
-    private int lastFree;
+    private int freeNodeSearchIndex;
 
     @Nullable
     LuaTable metatable;
 
     private boolean isReadonly;
     /// Bits for the metamethods that this table certainly does not have. See [Metamethod].
-    int absentMetamethods;
+    int absentMetamethodBits;
 
     public LuaTable() {}
 
@@ -117,7 +117,7 @@ public final class LuaTable extends LuaObject {
     ///
     /// @throws LuaError if the table is read-only, the key is nil or NaN, or the memory limit is reached
     public void put(LuaRun run, @Nullable Object key, @Nullable Object value) {
-        setSlot(slotFor(run, key), value);
+        setSlot(findOrAddSlot(run, key), value);
     }
 
     public void put(LuaRun run, int key, @Nullable Object value) {
@@ -153,10 +153,10 @@ public final class LuaTable extends LuaObject {
             }
             return low;
         }
-        return nodes == NO_NODE ? high : borderFrom(high);
+        return nodes == NO_NODE ? high : findBorderInHashPart(high);
     }
 
-    private int borderFrom(int start) {
+    private int findBorderInHashPart(int start) {
         long low = start;
         long high = start + 1L;
         while (get((double) high) != null) {
@@ -227,11 +227,11 @@ public final class LuaTable extends LuaObject {
         } else {
             nodes[2 * (slot - array.length) + 1] = value;
         }
-        absentMetamethods = 0;
+        absentMetamethodBits = 0;
     }
 
     /// The slot for a key, which is added if it is new.
-    int slotFor(LuaRun run, @Nullable Object key) {
+    int findOrAddSlot(LuaRun run, @Nullable Object key) {
         if (isReadonly) {
             throw run.error("Attempt to modify a readonly table");
         }
@@ -245,16 +245,16 @@ public final class LuaTable extends LuaObject {
         if (key instanceof Double number && number.isNaN()) {
             throw run.error("table index is NaN");
         }
-        return insert(run, key);
+        return insertKey(run, key);
     }
 
-    private int insert(LuaRun run, Object key) {
+    private int insertKey(LuaRun run, Object key) {
         int node = mainPosition(key);
         if (nodes == NO_NODE || nodes[2 * node + 1] != null || (nodes[2 * node] != null && run.isRepeatable)) {
-            int free = freeNode();
+            int free = findFreeNode();
             if (free < 0) {
                 rehash(run, key);
-                return slotFor(run, key);
+                return findOrAddSlot(run, key);
             }
             int other = mainPosition(Objects.requireNonNull(nodes[2 * node]));
             if (other == node) {
@@ -277,11 +277,11 @@ public final class LuaTable extends LuaObject {
         return array.length + node;
     }
 
-    private int freeNode() {
-        while (lastFree > 0) {
-            lastFree--;
-            if (nodes[2 * lastFree] == null) {
-                return lastFree;
+    private int findFreeNode() {
+        while (freeNodeSearchIndex > 0) {
+            freeNodeSearchIndex--;
+            if (nodes[2 * freeNodeSearchIndex] == null) {
+                return freeNodeSearchIndex;
             }
         }
         return -1;
@@ -338,16 +338,16 @@ public final class LuaTable extends LuaObject {
 
     private void rehash(LuaRun run, Object newKey) {
         int[] counts = new int[ARRAY_BITS_MAX + 1];
-        int used = countArray(counts);
+        int used = countArrayKeys(counts);
         int integers = used;
         for (int node = 0; 2 * node < nodes.length; node++) {
             Object key = nodes[2 * node];
             if (key != null && nodes[2 * node + 1] != null) {
-                integers += countInteger(key, counts);
+                integers += countIfArrayIndex(key, counts);
                 used++;
             }
         }
-        integers += countInteger(newKey, counts);
+        integers += countIfArrayIndex(newKey, counts);
         used++;
         int size = 0;
         int inArray = 0;
@@ -368,7 +368,7 @@ public final class LuaTable extends LuaObject {
     }
 
     /// Counts the values in the array by ranges: `counts[i]` is for the keys from 2^(i-1) + 1 to 2^i.
-    private int countArray(int[] counts) {
+    private int countArrayKeys(int[] counts) {
         int used = 0;
         int at = 1;
         for (int bit = 0, power = 1; bit <= ARRAY_BITS_MAX && at <= array.length; bit++, power *= 2) {
@@ -385,7 +385,7 @@ public final class LuaTable extends LuaObject {
         return used;
     }
 
-    private static int countInteger(Object key, int[] counts) {
+    private static int countIfArrayIndex(Object key, int[] counts) {
         if (key instanceof Double number) {
             int index = number.intValue();
             if (index == number && index > 0 && index <= 1 << ARRAY_BITS_MAX) {
@@ -407,42 +407,42 @@ public final class LuaTable extends LuaObject {
             throw run.error("table overflow");
         }
         long bytes = slotBytes(arrayCount, hashCount == 0 ? 0 : 1 << bits);
-        run.charge(Math.max(0, OBJECT_BYTES + bytes - bytes())); // only a count finds freed memory
+        run.charge(Math.max(0, OBJECT_BYTES + bytes - heapBytes())); // only a count finds freed memory
         if (nodes == NO_NODE && arrayCount >= array.length) {
-            allocate(array, arrayCount, hashCount == 0 ? 0 : 1 << bits);
+            allocateParts(array, arrayCount, hashCount == 0 ? 0 : 1 << bits);
             return;
         }
         // This table stays complete meanwhile, because a checkpoint may read it, or end the run.
         var next = new LuaTable();
-        next.allocate(array, arrayCount, hashCount == 0 ? 0 : 1 << bits);
-        next.takeEntries(run, array, nodes);
+        next.allocateParts(array, arrayCount, hashCount == 0 ? 0 : 1 << bits);
+        next.reinsertEntries(run, array, nodes);
         array = next.array;
         nodes = next.nodes;
         nextNodes = next.nextNodes;
-        lastFree = next.lastFree;
+        freeNodeSearchIndex = next.freeNodeSearchIndex;
     }
 
     /// The hash table must be empty.
-    private void allocate(@Nullable Object[] values, int arrayCount, int nodeCount) {
+    private void allocateParts(@Nullable Object[] values, int arrayCount, int nodeCount) {
         array = arrayCount == values.length ? values : Arrays.copyOf(values, arrayCount);
         if (nodeCount > 0) {
             nodes = new Object[2 * nodeCount];
             nextNodes = new int[nodeCount];
             Arrays.fill(nextNodes, -1);
-            lastFree = nodeCount;
+            freeNodeSearchIndex = nodeCount;
         }
     }
 
-    private void takeEntries(LuaRun run, @Nullable Object[] oldArray, @Nullable Object[] oldNodes) {
+    private void reinsertEntries(LuaRun run, @Nullable Object[] oldArray, @Nullable Object[] oldNodes) {
         for (int i = array.length; i < oldArray.length; i++) {
             if (oldArray[i] != null) {
-                setSlot(slotForMoved(run, Double.valueOf(i + 1)), oldArray[i]);
+                setSlot(slotForReinsertedKey(run, Double.valueOf(i + 1)), oldArray[i]);
             }
         }
         for (int node = (oldNodes.length >> 1) - 1; node >= 0; node--) {
             Object value = oldNodes[2 * node + 1];
             if (value != null) {
-                setSlot(slotForMoved(run, Objects.requireNonNull(oldNodes[2 * node])), value);
+                setSlot(slotForReinsertedKey(run, Objects.requireNonNull(oldNodes[2 * node])), value);
             }
         }
     }
@@ -452,10 +452,10 @@ public final class LuaTable extends LuaObject {
         resize(run, arrayCount, nodes == NO_NODE ? 0 : nodes.length >> 1);
     }
 
-    private int slotForMoved(LuaRun run, Object key) {
+    private int slotForReinsertedKey(LuaRun run, Object key) {
         run.checkpoint(); // a script can choose keys that all collide in the new table
         int slot = slotOf(key);
-        return slot >= 0 ? slot : insert(run, key);
+        return slot >= 0 ? slot : insertKey(run, key);
     }
 
     private static long slotBytes(int arrayCount, int nodeCount) {
@@ -474,23 +474,23 @@ public final class LuaTable extends LuaObject {
 
     @Override
     void countSize(LiveMemory memory) {
-        memory.addSlots(bytes());
+        memory.addTableOrStackBytes(heapBytes());
     }
 
     /// The key of a removed entry stays alive until its node is reused.
     @Override
     void countReferences(LiveMemory memory) {
-        memory.reach(metatable);
+        memory.countValue(metatable);
         for (var value : array) {
-            memory.reach(value);
+            memory.countValue(value);
         }
         for (var keyOrValue : nodes) {
-            memory.reach(keyOrValue);
+            memory.countValue(keyOrValue);
         }
     }
 
     /// The size of the table in bytes, without its keys and values.
-    long bytes() {
+    long heapBytes() {
         return OBJECT_BYTES + slotBytes(array.length, nodes == NO_NODE ? 0 : nodes.length >> 1);
     }
 
@@ -501,7 +501,7 @@ public final class LuaTable extends LuaObject {
         if (nodes != NO_NODE) {
             copy.nodes = nodes.clone();
             copy.nextNodes = nextNodes.clone();
-            copy.lastFree = lastFree;
+            copy.freeNodeSearchIndex = freeNodeSearchIndex;
         }
         copy.metatable = metatable;
         return copy;

@@ -5,10 +5,11 @@ public interface MemoryQuota {
     /// Asks that the run may use this many bytes in all. The number may be lower than before.
     ///
     /// @param newBytes the part of them that is not allocated yet
-    /// @param slotBytes the most that is for tables and stacks, which grow in the heap when they get numbers
+    /// @param tableAndStackBytes the most that is for tables and stacks, which grow in the heap when they get
+    ///     numbers
     /// @return false if they are not free; the quota stays as it was
-    boolean tryResize(long bytes, long newBytes, long slotBytes);
+    boolean tryResize(long bytes, long newBytes, long tableAndStackBytes);
 
     /// Whether so much is free that a run may have this many bytes without counting how many of them are garbage.
-    boolean isPlentiful(long bytes);
+    boolean canGrantWithoutRecount(long bytes);
 }

@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The events for which a metatable can have a handler.
 final class Metamethod {
-    private static int count;
+    private static int instanceCount;
 
     static final Metamethod INDEX = new Metamethod("__index");
     static final Metamethod NEWINDEX = new Metamethod("__newindex");
@@ -25,22 +25,22 @@ final class Metamethod {
     static final Metamethod TOSTRING = new Metamethod("__tostring");
 
     private final LuaString key;
-    private final int bit;
+    private final int absenceBit;
 
     private Metamethod(String key) {
         this.key = LuaString.of(key);
-        this.bit = 1 << count++;
+        this.absenceBit = 1 << instanceCount++;
     }
 
     /// The handler in a metatable, null if there is none.
     @Nullable
-    Object in(@Nullable LuaTable metatable) {
-        if (metatable == null || (metatable.absentMetamethods & bit) != 0) {
+    Object handlerIn(@Nullable LuaTable metatable) {
+        if (metatable == null || (metatable.absentMetamethodBits & absenceBit) != 0) {
             return null;
         }
         var handler = metatable.get(key);
         if (handler == null) {
-            metatable.absentMetamethods |= bit;
+            metatable.absentMetamethodBits |= absenceBit;
         }
         return handler;
     }
@@ -48,6 +48,6 @@ final class Metamethod {
     /// The handler for a value, null if there is none.
     @Nullable
     Object of(LuaRun run, @Nullable Object value) {
-        return in(run.metatableOf(value));
+        return handlerIn(run.metatableOf(value));
     }
 }

@@ -5,14 +5,14 @@ package io.redpoll.lua;
 public final class NumberScan {
     private final byte[] bytes;
     private final int limit;
-    private int at;
+    private int position;
     private boolean isFound;
     private double value;
 
     public NumberScan(byte[] bytes, int from, int limit) {
         this.bytes = bytes;
         this.limit = limit;
-        this.at = from;
+        this.position = from;
         scan(from);
     }
 
@@ -27,27 +27,27 @@ public final class NumberScan {
 
     /// The index after the number; the start index if there is none.
     public int end() {
-        return at;
+        return position;
     }
 
     private void scan(int from) {
-        while (at < limit && LuaNumbers.isSpace(bytes[at])) {
-            at++;
+        while (position < limit && LuaNumbers.isSpace(bytes[position])) {
+            position++;
         }
         boolean isNegative = peek(0) == '-';
         if (isNegative || peek(0) == '+') {
-            at++;
+            position++;
         }
-        if (peek(0) == '0' && (peek(1) | 0x20) == 'x' && hexadecimalFollows(at + 2)) {
-            at += 2;
-            hexadecimal();
+        if (peek(0) == '0' && (peek(1) | 0x20) == 'x' && hasHexDigitsAt(position + 2)) {
+            position += 2;
+            parseHexadecimal();
         } else if (isDigit(peek(0)) || (peek(0) == '.' && isDigit(peek(1)))) {
-            decimal();
+            parseDecimal();
         } else {
-            word();
+            parseInfOrNan();
         }
         if (!isFound) {
-            at = from;
+            position = from;
         } else if (isNegative) {
             value = Double.isNaN(value) ? LuaNumbers.MINUS_NOT_A_NUMBER : -value;
         }
@@ -55,31 +55,31 @@ public final class NumberScan {
 
     /// The byte at this distance from the current one, 0 if there is none.
     private int peek(int ahead) {
-        return at + ahead < limit ? bytes[at + ahead] : 0;
+        return position + ahead < limit ? bytes[position + ahead] : 0;
     }
 
     private static boolean isDigit(int c) {
         return c >= '0' && c <= '9';
     }
 
-    private boolean hexadecimalFollows(int from) {
+    private boolean hasHexDigitsAt(int from) {
         int digits = from < limit && bytes[from] == '.' ? from + 1 : from;
         return digits < limit && Character.digit(bytes[digits], 16) >= 0;
     }
 
-    private void decimal() {
-        int from = at;
+    private void parseDecimal() {
+        int from = position;
         long whole = 0;
         while (isDigit(peek(0))) {
             whole = whole * 10 + (peek(0) - '0');
-            at++;
+            position++;
         }
-        boolean isWhole = at - from < 16;
+        boolean isWhole = position - from < 16;
         if (peek(0) == '.') {
             isWhole = false;
-            at++;
+            position++;
             while (isDigit(peek(0))) {
-                at++;
+                position++;
             }
         }
         if ((peek(0) | 0x20) == 'e' && skipExponent()) {
@@ -90,9 +90,9 @@ public final class NumberScan {
     }
 
     private String decimalText(int from) {
-        return at - from > ShortenedNumber.LENGTH_MAX
-                ? ShortenedNumber.decimal(bytes, from, at)
-                : LuaNumbers.text(bytes, from, at);
+        return position - from > ShortenedNumber.LENGTH_MAX
+                ? ShortenedNumber.shortenDecimal(bytes, from, position)
+                : LuaNumbers.latin1Text(bytes, from, position);
     }
 
     private boolean skipExponent() {
@@ -100,22 +100,22 @@ public final class NumberScan {
         if (!isDigit(peek(1 + sign))) {
             return false;
         }
-        at += 1 + sign;
+        position += 1 + sign;
         while (isDigit(peek(0))) {
-            at++;
+            position++;
         }
         return true;
     }
 
-    private void hexadecimal() {
-        int from = at;
+    private void parseHexadecimal() {
+        int from = position;
         while (Character.digit(peek(0), 16) >= 0) {
-            at++;
+            position++;
         }
         if (peek(0) == '.') {
-            at++;
+            position++;
             while (Character.digit(peek(0), 16) >= 0) {
-                at++;
+                position++;
             }
         }
         boolean hasExponent = (peek(0) | 0x20) == 'p' && skipExponent();
@@ -124,26 +124,26 @@ public final class NumberScan {
     }
 
     private String hexadecimalText(int from, boolean hasExponent) {
-        if (at - from > ShortenedNumber.LENGTH_MAX) {
-            return ShortenedNumber.hexadecimal(bytes, from, at);
+        if (position - from > ShortenedNumber.LENGTH_MAX) {
+            return ShortenedNumber.shortenHexadecimal(bytes, from, position);
         }
-        return "0x" + LuaNumbers.text(bytes, from, at) + (hasExponent ? "" : "p0");
+        return "0x" + LuaNumbers.latin1Text(bytes, from, position) + (hasExponent ? "" : "p0");
     }
 
-    private void word() {
-        if (isWord("nan")) {
-            at += 3;
+    private void parseInfOrNan() {
+        if (nextBytesSpell("nan")) {
+            position += 3;
             value = LuaNumbers.NOT_A_NUMBER;
             isFound = true;
-            skipPayload();
-        } else if (isWord("inf")) {
-            at += isWord("infinity") ? 8 : 3;
+            skipNanPayload();
+        } else if (nextBytesSpell("inf")) {
+            position += nextBytesSpell("infinity") ? 8 : 3;
             value = Double.POSITIVE_INFINITY;
             isFound = true;
         }
     }
 
-    private boolean isWord(String word) {
+    private boolean nextBytesSpell(String word) {
         for (int i = 0; i < word.length(); i++) {
             if ((peek(i) | 0x20) != word.charAt(i)) {
                 return false;
@@ -152,7 +152,7 @@ public final class NumberScan {
         return true;
     }
 
-    private void skipPayload() {
+    private void skipNanPayload() {
         if (peek(0) != '(') {
             return;
         }
@@ -161,7 +161,7 @@ public final class NumberScan {
             end++;
         }
         if (peek(end) == ')') {
-            at += end + 1;
+            position += end + 1;
         }
     }
 }

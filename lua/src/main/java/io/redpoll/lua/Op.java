@@ -51,20 +51,20 @@ final class Op {
     static final int BX_MAX = (1 << 18) - 1;
     static final int JUMP_MAX = BX_MAX >> 1;
     /// An RK operand of this value or higher refers to a constant, not to a register.
-    static final int CONSTANT = 256;
+    static final int FIRST_CONSTANT = 256;
     /// Means no register.
     static final int NO_REGISTER = A_MAX;
 
     /// The instructions that set register A. Includes TEST, as in the reference implementation, although it sets
     /// nothing.
-    private static final long SETS_A = bits(
+    private static final long SETS_A_MASK = maskOf(
             MOVE, LOADK, LOADBOOL, LOADNIL, GETUPVAL, GETGLOBAL, GETTABLE, NEWTABLE, SELF, ADD, SUB, MUL, DIV, MOD, POW,
             UNM, NOT, LEN, CONCAT, TEST, TESTSET, CALL, TAILCALL, FORLOOP, FORPREP, CLOSURE, VARARG);
-    private static final long TESTS = bits(EQ, LT, LE, TEST, TESTSET, TFORLOOP);
+    private static final long TEST_OPERATIONS_MASK = maskOf(EQ, LT, LE, TEST, TESTSET, TFORLOOP);
 
     private Op() {}
 
-    private static long bits(int... operations) {
+    private static long maskOf(int... operations) {
         long bits = 0;
         for (int operation : operations) {
             bits |= 1L << operation;
@@ -72,11 +72,11 @@ final class Op {
         return bits;
     }
 
-    static int abc(int operation, int a, int b, int c) {
+    static int encodeAbc(int operation, int a, int b, int c) {
         return operation | a << 6 | c << 14 | b << 23;
     }
 
-    static int abx(int operation, int a, int bx) {
+    static int encodeAbx(int operation, int a, int bx) {
         return operation | a << 6 | bx << 14;
     }
 
@@ -100,7 +100,7 @@ final class Op {
         return instruction >>> 14;
     }
 
-    static int jump(int instruction) {
+    static int jumpOffset(int instruction) {
         return (instruction >>> 14) - JUMP_MAX;
     }
 
@@ -116,18 +116,18 @@ final class Op {
         return (instruction & ~(0x1ff << 14)) | c << 14;
     }
 
-    static int withJump(int instruction, int jump) {
+    static int withJumpOffset(int instruction, int jump) {
         return (instruction & 0x3fff) | (jump + JUMP_MAX) << 14;
     }
 
     /// Whether the instruction sets register A.
     static boolean setsA(int operation) {
-        return (SETS_A >> operation & 1) != 0;
+        return (SETS_A_MASK >> operation & 1) != 0;
     }
 
     /// Whether the instruction may skip the next one, which is a jump.
     static boolean isTest(int operation) {
-        return (TESTS >> operation & 1) != 0;
+        return (TEST_OPERATIONS_MASK >> operation & 1) != 0;
     }
 
     /// Packs a size into one byte, rounded up: three bits of mantissa, five of exponent.

@@ -8,28 +8,28 @@ import org.jspecify.annotations.Nullable;
 /// A `register` parameter is the register of the operand, for error messages; -1 for none.
 final class Operations {
     /// The maximum number of handlers that are followed in a chain of tables.
-    private static final int CHAIN_MAX = 100;
-    private static final int NONE = -1;
+    private static final int HANDLER_CHAIN_MAX = 100;
+    private static final int NO_REGISTER = -1;
 
     private Operations() {}
 
     static @Nullable Object index(LuaRun run, @Nullable Object value, @Nullable Object key, int register) {
         Object at = value;
-        for (int i = 0; i < CHAIN_MAX; i++) {
+        for (int i = 0; i < HANDLER_CHAIN_MAX; i++) {
             Object handler;
             if (at instanceof LuaTable table) {
                 var found = table.get(key);
                 if (found != null || table.metatable == null) {
                     return found;
                 }
-                handler = Metamethod.INDEX.in(table.metatable);
+                handler = Metamethod.INDEX.handlerIn(table.metatable);
                 if (handler == null) {
                     return null;
                 }
             } else {
                 handler = Metamethod.INDEX.of(run, at);
                 if (handler == null) {
-                    throw typeError(run, at, i == 0 ? register : NONE, "index");
+                    throw typeError(run, at, i == 0 ? register : NO_REGISTER, "index");
                 }
             }
             if (handler instanceof LuaFunction) {
@@ -44,14 +44,14 @@ final class Operations {
     static void setIndex(
             LuaRun run, @Nullable Object value, @Nullable Object key, @Nullable Object newValue, int register) {
         Object at = value;
-        for (int i = 0; i < CHAIN_MAX; i++) {
+        for (int i = 0; i < HANDLER_CHAIN_MAX; i++) {
             Object handler;
             if (at instanceof LuaTable table) {
                 // As in the reference implementation, the key is added before the search for a handler
-                int slot = table.slotFor(run, key);
+                int slot = table.findOrAddSlot(run, key);
                 handler = table.metatable == null || table.valueAt(slot) != null
                         ? null
-                        : Metamethod.NEWINDEX.in(table.metatable);
+                        : Metamethod.NEWINDEX.handlerIn(table.metatable);
                 if (handler == null) {
                     table.setSlot(slot, newValue);
                     return;
@@ -59,7 +59,7 @@ final class Operations {
             } else {
                 handler = Metamethod.NEWINDEX.of(run, at);
                 if (handler == null) {
-                    throw typeError(run, at, i == 0 ? register : NONE, "index");
+                    throw typeError(run, at, i == 0 ? register : NO_REGISTER, "index");
                 }
             }
             if (handler instanceof LuaFunction) {
@@ -75,9 +75,9 @@ final class Operations {
     /// The operands also stay on the stack below the call. The caller's Java variables may keep them alive, so their
     /// memory must count even if the handler clears its parameters.
     static @Nullable Object callHandler(LuaRun run, Object handler, @Nullable Object a, @Nullable Object b) {
-        var coroutine = run.current;
+        var coroutine = run.currentCoroutine;
         int at = coroutine.top;
-        coroutine.reserve(5);
+        coroutine.reserveStack(5);
         var stack = coroutine.stack;
         stack[at] = a;
         stack[at + 1] = b;
@@ -91,7 +91,7 @@ final class Operations {
     }
 
     static @Nullable Object callHandler(LuaRun run, Object handler, @Nullable Object a) {
-        var coroutine = run.current;
+        var coroutine = run.currentCoroutine;
         int at = coroutine.top;
         coroutine.push(a);
         coroutine.push(handler);
@@ -103,9 +103,9 @@ final class Operations {
 
     private static void callHandler(
             LuaRun run, Object handler, @Nullable Object a, @Nullable Object b, @Nullable Object c) {
-        var coroutine = run.current;
+        var coroutine = run.currentCoroutine;
         int at = coroutine.top;
-        coroutine.reserve(7);
+        coroutine.reserveStack(7);
         var stack = coroutine.stack;
         stack[at] = a;
         stack[at + 1] = b;
@@ -126,7 +126,7 @@ final class Operations {
         if (x != null && y != null) {
             return Arithmetic.of(operation, x, y, run.isRepeatable());
         }
-        var event = event(operation);
+        var event = metamethodOf(operation);
         var handler = event.of(run, a);
         if (handler == null) {
             handler = event.of(run, b);
@@ -139,7 +139,7 @@ final class Operations {
                 : typeError(run, b, registerB, "perform arithmetic on");
     }
 
-    private static Metamethod event(int operation) {
+    private static Metamethod metamethodOf(int operation) {
         return switch (operation) {
             case Op.ADD -> Metamethod.ADD;
             case Op.SUB -> Metamethod.SUB;
@@ -173,11 +173,11 @@ final class Operations {
         if (x.metatable == null || y.metatable == null) {
             return false;
         }
-        var handler = Metamethod.EQ.in(x.metatable);
+        var handler = Metamethod.EQ.handlerIn(x.metatable);
         if (handler == null) {
             return false;
         }
-        if (x.metatable != y.metatable && !LuaValues.rawEquals(handler, Metamethod.EQ.in(y.metatable))) {
+        if (x.metatable != y.metatable && !LuaValues.rawEquals(handler, Metamethod.EQ.handlerIn(y.metatable))) {
             return false;
         }
         return LuaValues.isTrue(callHandler(run, handler, a, b));
@@ -242,12 +242,12 @@ final class Operations {
             var stack = coroutine.stack;
             var left = stack[last - 1];
             var right = stack[last];
-            if (isText(left) && isText(right)) {
+            if (isStringOrNumber(left) && isStringOrNumber(right)) {
                 int first = last - 1;
-                while (first > from && isText(stack[first - 1])) {
+                while (first > from && isStringOrNumber(stack[first - 1])) {
                     first--;
                 }
-                stack[first] = join(run, stack, first, last);
+                stack[first] = joinStrings(run, stack, first, last);
                 last = first;
             } else {
                 var handler = Metamethod.CONCAT.of(run, left);
@@ -255,7 +255,7 @@ final class Operations {
                     handler = Metamethod.CONCAT.of(run, right);
                 }
                 if (handler == null) {
-                    boolean isLeftText = isText(left);
+                    boolean isLeftText = isStringOrNumber(left);
                     throw typeError(
                             run, isLeftText ? right : left, (isLeftText ? last : last - 1) - base, "concatenate");
                 }
@@ -265,11 +265,11 @@ final class Operations {
         }
     }
 
-    private static boolean isText(@Nullable Object value) {
+    private static boolean isStringOrNumber(@Nullable Object value) {
         return value instanceof LuaString || value instanceof Double;
     }
 
-    private static LuaString join(LuaRun run, @Nullable Object[] stack, int first, int last) {
+    private static LuaString joinStrings(LuaRun run, @Nullable Object[] stack, int first, int last) {
         long length = 0;
         for (int i = first; i <= last; i++) {
             var text = Objects.requireNonNull(run.asString(stack[i]));
@@ -295,14 +295,14 @@ final class Operations {
 
     /// Converts the start, limit and step of a numeric loop to numbers, and moves the start back by one step.
     static void prepareLoop(LuaRun run, @Nullable Object[] stack, int at) {
-        stack[at] = loopNumber(run, stack[at], "initial value");
-        stack[at + 1] = loopNumber(run, stack[at + 1], "limit");
-        Double step = loopNumber(run, stack[at + 2], "step");
+        stack[at] = toLoopNumber(run, stack[at], "initial value");
+        stack[at + 1] = toLoopNumber(run, stack[at + 1], "limit");
+        Double step = toLoopNumber(run, stack[at + 2], "step");
         stack[at + 2] = step;
         stack[at] = (Double) Objects.requireNonNull(stack[at]) - step;
     }
 
-    private static Double loopNumber(LuaRun run, @Nullable Object value, String what) {
+    private static Double toLoopNumber(LuaRun run, @Nullable Object value, String what) {
         if (value instanceof Double number) {
             return number;
         }
@@ -316,10 +316,10 @@ final class Operations {
 
     /// An error for a value whose type does not allow an operation.
     static LuaError typeError(LuaRun run, @Nullable Object value, int register, String operation) {
-        var frame = run.current.frame();
+        var frame = run.currentCoroutine.currentFrame();
         var name = register < 0 ? null : frame.variableName(register);
         String type = "a " + LuaValues.typeName(value) + " value";
         String operand = name == null ? type : name.kind() + " '" + name.excerpt() + "' (" + type + ")";
-        return new LuaError(DebugInfo.fromLatin1(frame.position() + "attempt to " + operation + " " + operand));
+        return new LuaError(DebugInfo.fromLatin1(frame.sourcePosition() + "attempt to " + operation + " " + operand));
     }
 }

@@ -22,12 +22,12 @@ enum Operator {
 
     static final int UNARY_PRIORITY = 8;
 
-    final int operation;
+    final int opcode;
     final int leftPriority;
     final int rightPriority;
 
-    Operator(int operation, int leftPriority, int rightPriority) {
-        this.operation = operation;
+    Operator(int opcode, int leftPriority, int rightPriority) {
+        this.opcode = opcode;
         this.leftPriority = leftPriority;
         this.rightPriority = rightPriority;
     }

@@ -5,74 +5,74 @@ final class Parser {
     private final Lexer lexer;
     private final TokenChecks tokens;
     private final FunctionBuilder function;
-    private final StatementParser body;
+    private final StatementParser statementParser;
 
     /// @param level the nesting depth at which parsing starts; it counts towards the limit on syntax levels
     Parser(LuaString source, LuaString name, int level, CompilerMemoryCheck check) {
         this.lexer = new Lexer(source, name, check);
         this.tokens = new TokenChecks(lexer, level);
         this.function = new FunctionBuilder(null, lexer, name, 0);
-        this.body = new StatementParser(lexer, tokens, function);
+        this.statementParser = new StatementParser(lexer, tokens, function);
     }
 
     private Parser(Lexer lexer, TokenChecks tokens, FunctionBuilder function) {
         this.lexer = lexer;
         this.tokens = tokens;
         this.function = function;
-        this.body = new StatementParser(lexer, tokens, function);
+        this.statementParser = new StatementParser(lexer, tokens, function);
     }
 
     /// The main function of the text.
-    Prototype chunk() throws LuaSyntaxError {
+    Prototype parseChunk() throws LuaSyntaxError {
         function.isVararg = true;
-        lexer.next();
-        body.statements();
-        tokens.check(Token.END_OF_SOURCE);
+        lexer.nextToken();
+        statementParser.parseStatements();
+        tokens.expect(Token.END_OF_SOURCE);
         return function.finish();
     }
 
     /// Parses a function within another one, from its parameters to its end.
     ///
     /// @param e set to the new closure
-    static void function(
+    static void parseNestedFunction(
             Lexer lexer, TokenChecks tokens, FunctionBuilder outer, Expression e, boolean isMethod, int line)
             throws LuaSyntaxError {
         var inner = new FunctionBuilder(outer, lexer, outer.source, line);
-        new Parser(lexer, tokens, inner).function(isMethod, line);
-        outer.closure(inner, inner.finish(), e);
+        new Parser(lexer, tokens, inner).parseFunctionBody(isMethod, line);
+        outer.emitClosure(inner, inner.finish(), e);
     }
 
-    private void function(boolean isMethod, int line) throws LuaSyntaxError {
-        tokens.checkNext('(');
+    private void parseFunctionBody(boolean isMethod, int line) throws LuaSyntaxError {
+        tokens.expectAndSkip('(');
         if (isMethod) {
-            function.declare(LuaString.of("self"), 0);
-            function.activate(1);
+            function.declareLocal(LuaString.of("self"), 0);
+            function.activateLocals(1);
         }
-        parameters();
-        tokens.checkNext(')');
-        body.statements();
-        tokens.checkMatch(Token.END, Token.FUNCTION, line);
+        parseParameters();
+        tokens.expectAndSkip(')');
+        statementParser.parseStatements();
+        tokens.expectClosing(Token.END, Token.FUNCTION, line);
     }
 
-    private void parameters() throws LuaSyntaxError {
+    private void parseParameters() throws LuaSyntaxError {
         int count = 0;
         if (lexer.token != ')') {
             do {
                 switch (lexer.token) {
-                    case Token.NAME -> function.declare(tokens.checkName(), count++);
+                    case Token.NAME -> function.declareLocal(tokens.expectName(), count++);
                     case Token.DOTS -> {
-                        lexer.next();
-                        function.declare(LuaString.of("arg"), count++);
+                        lexer.nextToken();
+                        function.declareLocal(LuaString.of("arg"), count++);
                         function.isVararg = true;
-                        function.hasArg = true;
-                        function.needsArg = true;
+                        function.declaresArgLocal = true;
+                        function.needsArgTable = true;
                     }
                     default -> throw lexer.error("<name> or '...' expected");
                 }
-            } while (!function.isVararg && tokens.testNext(','));
+            } while (!function.isVararg && tokens.skipIf(','));
         }
-        function.activate(count);
-        function.parameterCount = function.activeCount - (function.hasArg ? 1 : 0);
-        function.reserve(function.activeCount);
+        function.activateLocals(count);
+        function.parameterCount = function.activeLocalCount - (function.declaresArgLocal ? 1 : 0);
+        function.reserveRegisters(function.activeLocalCount);
     }
 }

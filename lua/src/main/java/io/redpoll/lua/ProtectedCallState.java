@@ -4,19 +4,19 @@ package io.redpoll.lua;
 final class ProtectedCallState {
     private final LuaRun run;
     private final Coroutine coroutine;
-    private final int depth;
+    private final int callDepth;
     private final int top;
     private final int javaCallDepth;
     private final int activeHostCalls;
     private final int compiledDepth;
     private final long heldBytes;
 
-    /// @param top the top of the stack to restore if the call fails
-    ProtectedCallState(LuaRun run, int top) {
+    /// @param stackTop the top of the stack to restore if the call fails
+    ProtectedCallState(LuaRun run, int stackTop) {
         this.run = run;
-        this.coroutine = run.current;
-        this.depth = coroutine.depth;
-        this.top = top;
+        this.coroutine = run.currentCoroutine;
+        this.callDepth = coroutine.callDepth;
+        this.top = stackTop;
         this.javaCallDepth = run.javaCallDepth;
         this.activeHostCalls = run.activeHostCalls;
         this.compiledDepth = run.compiledDepth;
@@ -27,28 +27,28 @@ final class ProtectedCallState {
     /// was thrown.
     ///
     /// @throws LuaStopped if the run is stopped while the memory of the message is counted
-    LuaError translate(Throwable failure) {
+    LuaError toLuaError(Throwable failure) {
         var error = switch (failure) {
             case LuaError own -> run.chargeError(own);
             case OutOfMemoryError _ -> LuaError.ofMemory();
             default -> run.chargeError(run.error("stack overflow"));
         };
-        var at = run.current;
-        var frame = at.frame();
-        if (!frame.isLua() && at.depth > 0) {
-            frame = at.frames[at.depth - 1];
+        var at = run.currentCoroutine;
+        var frame = at.currentFrame();
+        if (!frame.isLua() && at.callDepth > 0) {
+            frame = at.frames[at.callDepth - 1];
         }
         var prototype = frame.prototype;
         if (prototype != null) {
-            error.raisedAt(prototype.source, prototype.lines[frame.pc - 1]);
+            error.setPositionIfAbsent(prototype.chunkName, prototype.lines[frame.pc - 1]);
         }
         return error;
     }
 
     /// Drops all calls that were started since this object was created.
     void restore() {
-        run.current = coroutine;
-        coroutine.unwind(depth, top);
+        run.currentCoroutine = coroutine;
+        coroutine.unwind(callDepth, top);
         run.javaCallDepth = javaCallDepth;
         run.activeHostCalls = activeHostCalls;
         run.compiledDepth = compiledDepth;

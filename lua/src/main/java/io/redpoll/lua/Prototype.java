@@ -5,19 +5,19 @@ import org.jspecify.annotations.Nullable;
 /// The code of one function: immutable, and shared by threads.
 final class Prototype {
     /// A local variable and the range of instructions in which it exists.
-    record Local(LuaString name, int from, int to) {}
+    record Local(LuaString name, int startPc, int endPc) {}
 
-    final LuaString source;
+    final LuaString chunkName;
     final int lineDefined;
     final int parameterCount;
     final boolean isVararg;
     /// Whether calls create a table `arg` with the variable arguments, as in Lua 5.0.
-    final boolean needsArg;
+    final boolean needsArgTable;
     final int stackSize;
     final int[] code;
     final int[] lines;
     final @Nullable Object[] constants;
-    final Prototype[] functions;
+    final Prototype[] nestedFunctions;
     final Local[] locals;
     final LuaString[] upvalueNames;
 
@@ -25,34 +25,34 @@ final class Prototype {
     static final int OBJECT_BYTES = 200;
 
     Prototype(
-            LuaString source,
+            LuaString chunkName,
             int lineDefined,
             int parameterCount,
             boolean isVararg,
-            boolean needsArg,
+            boolean needsArgTable,
             int stackSize,
             int[] code,
             int[] lines,
             @Nullable Object[] constants,
-            Prototype[] functions,
+            Prototype[] nestedFunctions,
             Local[] locals,
             LuaString[] upvalueNames) {
-        this.source = source;
+        this.chunkName = chunkName;
         this.lineDefined = lineDefined;
         this.parameterCount = parameterCount;
         this.isVararg = isVararg;
-        this.needsArg = needsArg;
+        this.needsArgTable = needsArgTable;
         this.stackSize = stackSize;
         this.code = code;
         this.lines = lines;
         this.constants = constants;
-        this.functions = functions;
+        this.nestedFunctions = nestedFunctions;
         this.locals = locals;
         this.upvalueNames = upvalueNames;
     }
 
     /// The approximate size of the function in bytes, without the values of its constants.
-    long bytes() {
+    long heapBytes() {
         return OBJECT_BYTES
                 + 8L * code.length
                 + 24L * constants.length
@@ -65,10 +65,10 @@ final class Prototype {
     LuaString localName(int number, int pc) {
         int left = number;
         for (var local : locals) {
-            if (local.from > pc) {
+            if (local.startPc > pc) {
                 break;
             }
-            if (pc < local.to && --left == 0) {
+            if (pc < local.endPc && --left == 0) {
                 return local.name;
             }
         }

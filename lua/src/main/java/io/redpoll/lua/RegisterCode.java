@@ -24,15 +24,15 @@ import java.util.Objects;
 final class RegisterCode {
     /// The local variables of the generated method: its parameters, then values that are loaded once, then a `double`
     /// for each register.
-    static final int RUN = 1;
-    static final int COROUTINE = 2;
-    static final int FRAME = 3;
-    static final int CLOSURE = 4;
-    static final int STACK = 5;
-    static final int CONSTANTS = 6;
-    static final int BASE = 7;
-    static final int TEMPORARY = 8;
-    static final int FIRST_NUMBER = 9;
+    static final int RUN_LOCAL = 1;
+    static final int COROUTINE_LOCAL = 2;
+    static final int FRAME_LOCAL = 3;
+    static final int CLOSURE_LOCAL = 4;
+    static final int STACK_LOCAL = 5;
+    static final int CONSTANTS_LOCAL = 6;
+    static final int BASE_LOCAL = 7;
+    static final int TEMPORARY_LOCAL = 8;
+    static final int FIRST_NUMBER_LOCAL = 9;
 
     private final Prototype prototype;
     private final RegisterTypes types;
@@ -46,23 +46,25 @@ final class RegisterCode {
 
     /// Generates code that loads the values which the method keeps in variables.
     void loadFrame() {
-        reload();
-        bytecode.aload(CLOSURE)
+        reloadStack();
+        bytecode.aload(CLOSURE_LOCAL)
                 .getfield(CD_CLOSURE, "prototype", CD_PROTOTYPE)
                 .getfield(CD_PROTOTYPE, "constants", CD_OBJECTS)
-                .astore(CONSTANTS);
-        bytecode.aload(FRAME).getfield(CD_FRAME, "base", CD_int).istore(BASE);
-        bytecode.aconst_null().astore(TEMPORARY);
+                .astore(CONSTANTS_LOCAL);
+        bytecode.aload(FRAME_LOCAL).getfield(CD_FRAME, "base", CD_int).istore(BASE_LOCAL);
+        bytecode.aconst_null().astore(TEMPORARY_LOCAL);
     }
 
     /// Generates code that loads the stack's array again, because a call may have replaced it.
-    void reload() {
-        bytecode.aload(COROUTINE).getfield(CD_COROUTINE, "stack", CD_OBJECTS).astore(STACK);
+    void reloadStack() {
+        bytecode.aload(COROUTINE_LOCAL)
+                .getfield(CD_COROUTINE, "stack", CD_OBJECTS)
+                .astore(STACK_LOCAL);
     }
 
     /// The Java variable for the number in a register.
-    static int number(int register) {
-        return FIRST_NUMBER + 2 * register;
+    static int numberLocal(int register) {
+        return FIRST_NUMBER_LOCAL + 2 * register;
     }
 
     void unbox() {
@@ -73,20 +75,20 @@ final class RegisterCode {
         bytecode.invokestatic(CD_Double, "valueOf", MethodTypeDesc.of(CD_Double, CD_double));
     }
 
-    void slot(int register) {
-        bytecode.aload(STACK).iload(BASE).loadConstant(register).iadd();
+    void loadSlotAddress(int register) {
+        bytecode.aload(STACK_LOCAL).iload(BASE_LOCAL).loadConstant(register).iadd();
     }
 
     void loadSlot(int register) {
-        slot(register);
+        loadSlotAddress(register);
         bytecode.aaload();
     }
 
     /// Generates code that stores the object on top of Java's stack in a register.
     void storeSlot(int register) {
-        bytecode.astore(TEMPORARY);
-        slot(register);
-        bytecode.aload(TEMPORARY).aastore();
+        bytecode.astore(TEMPORARY_LOCAL);
+        loadSlotAddress(register);
+        bytecode.aload(TEMPORARY_LOCAL).aastore();
     }
 
     /// Generates code that stores the number on top of Java's stack in a register.
@@ -95,30 +97,30 @@ final class RegisterCode {
             box();
             storeSlot(register);
         } else {
-            bytecode.dstore(number(register));
+            bytecode.dstore(numberLocal(register));
         }
     }
 
     void storeBoxed(int register) {
-        bytecode.dload(number(register));
+        bytecode.dload(numberLocal(register));
         box();
         storeSlot(register);
     }
 
     /// Like [#storeBoxed(int)], for code that runs after a call, which may have replaced the stack's array.
     void storeBoxedAfterCall(int register) {
-        bytecode.aload(COROUTINE)
+        bytecode.aload(COROUTINE_LOCAL)
                 .getfield(CD_COROUTINE, "stack", CD_OBJECTS)
-                .iload(BASE)
+                .iload(BASE_LOCAL)
                 .loadConstant(register)
                 .iadd();
-        bytecode.dload(number(register));
+        bytecode.dload(numberLocal(register));
         box();
         bytecode.aastore();
     }
 
     /// Generates code that stores numbers in the coroutine's stack, for instance as arguments of a call.
-    void spill(int pc, int from, int to) {
+    void spillNumbers(int pc, int from, int to) {
         for (int register = from; register < Math.min(to, prototype.stackSize); register++) {
             if (types.isNumber(pc, register)) {
                 storeBoxed(register);
@@ -126,7 +128,7 @@ final class RegisterCode {
         }
     }
 
-    void spillLive(int pc) {
+    void spillLiveNumbers(int pc) {
         for (int register = 0; register < prototype.stackSize; register++) {
             if (types.isNumber(pc, register) && types.isLive(pc, register)) {
                 storeBoxed(register);
@@ -134,11 +136,11 @@ final class RegisterCode {
         }
     }
 
-    void load(int pc, int operand) {
-        if (operand >= Op.CONSTANT) {
-            loadConstant(operand - Op.CONSTANT);
+    void loadOperand(int pc, int operand) {
+        if (operand >= Op.FIRST_CONSTANT) {
+            loadConstant(operand - Op.FIRST_CONSTANT);
         } else if (types.isNumber(pc, operand)) {
-            bytecode.dload(number(operand));
+            bytecode.dload(numberLocal(operand));
             box();
         } else {
             loadSlot(operand);
@@ -146,14 +148,15 @@ final class RegisterCode {
     }
 
     void loadConstant(int index) {
-        bytecode.aload(CONSTANTS).loadConstant(index).aaload();
+        bytecode.aload(CONSTANTS_LOCAL).loadConstant(index).aaload();
     }
 
     void loadNumber(int operand) {
-        if (operand >= Op.CONSTANT) {
-            bytecode.loadConstant((double) (Double) Objects.requireNonNull(prototype.constants[operand - Op.CONSTANT]));
+        if (operand >= Op.FIRST_CONSTANT) {
+            bytecode.loadConstant(
+                    (double) (Double) Objects.requireNonNull(prototype.constants[operand - Op.FIRST_CONSTANT]));
         } else {
-            bytecode.dload(number(operand));
+            bytecode.dload(numberLocal(operand));
         }
     }
 
@@ -162,8 +165,8 @@ final class RegisterCode {
         bytecode.checkcast(CD_STRING);
     }
 
-    boolean isString(int operand) {
-        return operand >= Op.CONSTANT && prototype.constants[operand - Op.CONSTANT] instanceof LuaString;
+    boolean isStringConstant(int operand) {
+        return operand >= Op.FIRST_CONSTANT && prototype.constants[operand - Op.FIRST_CONSTANT] instanceof LuaString;
     }
 
     void loadBoolean(boolean value) {
@@ -172,7 +175,7 @@ final class RegisterCode {
 
     void move(int pc, int to, int from) {
         if (types.isNumber(pc, from)) {
-            bytecode.dload(number(from));
+            bytecode.dload(numberLocal(from));
             storeNumber(to);
         } else {
             loadSlot(from);
@@ -180,30 +183,37 @@ final class RegisterCode {
         }
     }
 
-    void upvalue(int index) {
-        bytecode.aload(CLOSURE)
+    void loadUpvalue(int index) {
+        bytecode.aload(CLOSURE_LOCAL)
                 .getfield(CD_CLOSURE, "upvalues", CD_UPVALUE.arrayType())
                 .loadConstant(index)
                 .aaload();
     }
 
     void setPc(int pc) {
-        bytecode.aload(FRAME).loadConstant(pc + 1).putfield(CD_FRAME, "pc", CD_int);
+        bytecode.aload(FRAME_LOCAL).loadConstant(pc + 1).putfield(CD_FRAME, "pc", CD_int);
     }
 
     void setTop(int register) {
-        bytecode.aload(COROUTINE).iload(BASE).loadConstant(register).iadd().putfield(CD_COROUTINE, "top", CD_int);
+        bytecode.aload(COROUTINE_LOCAL)
+                .iload(BASE_LOCAL)
+                .loadConstant(register)
+                .iadd()
+                .putfield(CD_COROUTINE, "top", CD_int);
     }
 
     void restoreTop() {
-        bytecode.aload(COROUTINE).aload(FRAME).getfield(CD_FRAME, "top", CD_int).putfield(CD_COROUTINE, "top", CD_int);
+        bytecode.aload(COROUTINE_LOCAL)
+                .aload(FRAME_LOCAL)
+                .getfield(CD_FRAME, "top", CD_int)
+                .putfield(CD_COROUTINE, "top", CD_int);
     }
 
     void index(int register) {
-        bytecode.iload(BASE).loadConstant(register).iadd();
+        bytecode.iload(BASE_LOCAL).loadConstant(register).iadd();
     }
 
-    void invoke(ClassDesc owner, String name, ClassDesc result, ClassDesc... parameters) {
+    void invokeStatic(ClassDesc owner, String name, ClassDesc result, ClassDesc... parameters) {
         bytecode.invokestatic(owner, name, MethodTypeDesc.of(result, parameters));
     }
 }

@@ -11,45 +11,45 @@ import java.util.BitSet;
 final class RegisterTypes {
     private final int[] code;
     private final Prototype prototype;
-    private final int count;
-    private final BitSet captured = new BitSet();
+    private final int registerCount;
+    private final BitSet capturedRegisters = new BitSet();
     /// For each instruction, the registers that are numbers; null if it is never reached.
-    private final BitSet[] numbers;
-    private final BitSet[] live;
+    private final BitSet[] numberRegistersByPc;
+    private final BitSet[] liveRegistersByPc;
 
     RegisterTypes(Prototype prototype) {
         this.prototype = prototype;
         this.code = prototype.code;
-        this.count = prototype.stackSize;
-        this.numbers = new BitSet[code.length];
-        this.live = new BitSet[code.length];
+        this.registerCount = prototype.stackSize;
+        this.numberRegistersByPc = new BitSet[code.length];
+        this.liveRegistersByPc = new BitSet[code.length];
         findCaptured();
         findNumbers();
         findLive();
     }
 
-    boolean isReached(int pc) {
-        return numbers[pc] != null;
+    boolean isReachable(int pc) {
+        return numberRegistersByPc[pc] != null;
     }
 
     boolean isNumber(int pc, int register) {
-        return numbers[pc].get(register);
+        return numberRegistersByPc[pc].get(register);
     }
 
     boolean isLive(int pc, int register) {
-        return captured.get(register) || live[pc].get(register);
+        return capturedRegisters.get(register) || liveRegistersByPc[pc].get(register);
     }
 
     boolean isCaptured(int register) {
-        return captured.get(register);
+        return capturedRegisters.get(register);
     }
 
     private void findCaptured() {
-        for (int pc = 0; pc < code.length; pc = after(pc)) {
+        for (int pc = 0; pc < code.length; pc = nextPc(pc)) {
             if (Op.of(code[pc]) == Op.CLOSURE) {
-                for (int at = pc + 1; at < after(pc); at++) {
+                for (int at = pc + 1; at < nextPc(pc); at++) {
                     if (Op.of(code[at]) == Op.MOVE) {
-                        captured.set(Op.b(code[at]));
+                        capturedRegisters.set(Op.b(code[at]));
                     }
                 }
             }
@@ -57,10 +57,10 @@ final class RegisterTypes {
     }
 
     /// The index of the next instruction. Skips the extra words that follow CLOSURE and SETLIST.
-    int after(int pc) {
+    int nextPc(int pc) {
         int instruction = code[pc];
         return switch (Op.of(instruction)) {
-            case Op.CLOSURE -> pc + 1 + prototype.functions[Op.bx(instruction)].upvalueNames.length;
+            case Op.CLOSURE -> pc + 1 + prototype.nestedFunctions[Op.bx(instruction)].upvalueNames.length;
             case Op.SETLIST -> Op.c(instruction) == 0 ? pc + 2 : pc + 1;
             default -> pc + 1;
         };
@@ -69,26 +69,26 @@ final class RegisterTypes {
     private int[] successors(int pc) {
         int instruction = code[pc];
         return switch (Op.of(instruction)) {
-            case Op.JMP, Op.FORPREP -> new int[] {pc + 1 + Op.jump(instruction)};
-            case Op.FORLOOP -> new int[] {pc + 1, pc + 1 + Op.jump(instruction)};
+            case Op.JMP, Op.FORPREP -> new int[] {pc + 1 + Op.jumpOffset(instruction)};
+            case Op.FORLOOP -> new int[] {pc + 1, pc + 1 + Op.jumpOffset(instruction)};
             case Op.EQ, Op.LT, Op.LE, Op.TEST, Op.TESTSET, Op.TFORLOOP -> new int[] {pc + 1, pc + 2};
             case Op.LOADBOOL -> new int[] {Op.c(instruction) == 0 ? pc + 1 : pc + 2};
             case Op.RETURN, Op.TAILCALL -> new int[0];
-            default -> new int[] {after(pc)};
+            default -> new int[] {nextPc(pc)};
         };
     }
 
     private void findNumbers() {
-        numbers[0] = new BitSet();
+        numberRegistersByPc[0] = new BitSet();
         var pending = new ArrayDeque<Integer>();
         pending.add(0);
         while (!pending.isEmpty()) {
             int pc = pending.remove();
             for (int next : successors(pc)) {
                 var out = numbersAfter(pc, next);
-                var existing = numbers[next];
+                var existing = numberRegistersByPc[next];
                 if (existing == null) {
-                    numbers[next] = out;
+                    numberRegistersByPc[next] = out;
                     pending.add(next);
                 } else {
                     int before = existing.cardinality();
@@ -103,11 +103,11 @@ final class RegisterTypes {
 
     /// The registers that hold numbers after the instruction at `pc`, if execution continues at `next`.
     BitSet numbersAfter(int pc, int next) {
-        var out = (BitSet) numbers[pc].clone();
+        var out = (BitSet) numberRegistersByPc[pc].clone();
         int instruction = code[pc];
         int a = Op.a(instruction);
         switch (Op.of(instruction)) {
-            case Op.MOVE -> out.set(a, numbers[pc].get(Op.b(instruction)));
+            case Op.MOVE -> out.set(a, numberRegistersByPc[pc].get(Op.b(instruction)));
             case Op.LOADK -> out.set(a, prototype.constants[Op.bx(instruction)] instanceof Double);
             case Op.LOADNIL -> out.clear(a, Op.b(instruction) + 1);
             case Op.LOADBOOL, Op.GETUPVAL, Op.GETGLOBAL, Op.GETTABLE, Op.NEWTABLE, Op.NOT, Op.LEN, Op.CLOSURE ->
@@ -119,15 +119,15 @@ final class RegisterTypes {
             case Op.SELF -> out.clear(a, a + 2);
             case Op.ADD, Op.SUB, Op.MUL, Op.DIV, Op.MOD, Op.POW ->
                 out.set(a, isNumberOperand(pc, Op.b(instruction)) && isNumberOperand(pc, Op.c(instruction)));
-            case Op.UNM -> out.set(a, numbers[pc].get(Op.b(instruction)));
+            case Op.UNM -> out.set(a, numberRegistersByPc[pc].get(Op.b(instruction)));
             case Op.TESTSET -> {
                 if (next == pc + 1) {
-                    out.set(a, numbers[pc].get(Op.b(instruction)));
+                    out.set(a, numberRegistersByPc[pc].get(Op.b(instruction)));
                 }
             }
-            case Op.CALL -> out.clear(a, count);
+            case Op.CALL -> out.clear(a, registerCount);
             case Op.VARARG -> out.clear(a, varargEnd(instruction));
-            case Op.TFORLOOP -> out.clear(a + 2, count);
+            case Op.TFORLOOP -> out.clear(a + 2, registerCount);
             case Op.FORPREP -> out.set(a, a + 3);
             case Op.FORLOOP -> {
                 if (next != pc + 1) {
@@ -136,33 +136,33 @@ final class RegisterTypes {
             }
             default -> {}
         }
-        out.andNot(captured);
+        out.andNot(capturedRegisters);
         return out;
     }
 
     /// The first register that VARARG does not write. Unlike a call, it may write to a variable below other ones.
     private int varargEnd(int instruction) {
-        return Op.b(instruction) == 0 ? count : Op.a(instruction) + Op.b(instruction) - 1;
+        return Op.b(instruction) == 0 ? registerCount : Op.a(instruction) + Op.b(instruction) - 1;
     }
 
     boolean isNumberOperand(int pc, int operand) {
-        return operand >= Op.CONSTANT
-                ? prototype.constants[operand - Op.CONSTANT] instanceof Double
-                : numbers[pc].get(operand);
+        return operand >= Op.FIRST_CONSTANT
+                ? prototype.constants[operand - Op.FIRST_CONSTANT] instanceof Double
+                : numberRegistersByPc[pc].get(operand);
     }
 
     private void findLive() {
         for (int pc = 0; pc < code.length; pc++) {
-            live[pc] = new BitSet();
+            liveRegistersByPc[pc] = new BitSet();
         }
         boolean hasChanged = true;
         while (hasChanged) {
             hasChanged = false;
             for (int pc = code.length - 1; pc >= 0; pc--) {
-                if (isReached(pc)) {
+                if (isReachable(pc)) {
                     var before = liveBefore(pc);
-                    if (!before.equals(live[pc])) {
-                        live[pc] = before;
+                    if (!before.equals(liveRegistersByPc[pc])) {
+                        liveRegistersByPc[pc] = before;
                         hasChanged = true;
                     }
                 }
@@ -173,7 +173,7 @@ final class RegisterTypes {
     private BitSet liveBefore(int pc) {
         var before = new BitSet();
         for (int next : successors(pc)) {
-            before.or(live[next]);
+            before.or(liveRegistersByPc[next]);
         }
         int instruction = code[pc];
         int a = Op.a(instruction);
@@ -189,27 +189,27 @@ final class RegisterTypes {
             case Op.GETTABLE -> {
                 before.clear(a);
                 before.set(b);
-                use(before, c);
+                markOperandLive(before, c);
             }
             case Op.SELF -> {
                 before.clear(a, a + 2);
                 before.set(b);
-                use(before, c);
+                markOperandLive(before, c);
             }
             case Op.SETGLOBAL, Op.SETUPVAL, Op.TEST -> before.set(a);
             case Op.SETTABLE -> {
                 before.set(a);
-                use(before, b);
-                use(before, c);
+                markOperandLive(before, b);
+                markOperandLive(before, c);
             }
             case Op.ADD, Op.SUB, Op.MUL, Op.DIV, Op.MOD, Op.POW -> {
                 before.clear(a);
-                use(before, b);
-                use(before, c);
+                markOperandLive(before, b);
+                markOperandLive(before, c);
             }
             case Op.EQ, Op.LT, Op.LE -> {
-                use(before, b);
-                use(before, c);
+                markOperandLive(before, b);
+                markOperandLive(before, c);
             }
             case Op.CONCAT -> {
                 before.clear(a);
@@ -217,21 +217,21 @@ final class RegisterTypes {
             }
             case Op.TESTSET -> before.set(b);
             case Op.CALL, Op.TAILCALL -> {
-                before.clear(a, count);
-                before.set(a, b == 0 ? count : a + b);
+                before.clear(a, registerCount);
+                before.set(a, b == 0 ? registerCount : a + b);
             }
-            case Op.RETURN -> before.set(a, b == 0 ? count : Math.max(a, a + b - 1));
+            case Op.RETURN -> before.set(a, b == 0 ? registerCount : Math.max(a, a + b - 1));
             case Op.FORLOOP, Op.FORPREP -> before.set(a, a + 3);
             case Op.TFORLOOP -> before.set(a, a + 3);
-            case Op.SETLIST -> before.set(a, b == 0 ? count : a + b + 1);
+            case Op.SETLIST -> before.set(a, b == 0 ? registerCount : a + b + 1);
             case Op.VARARG -> before.clear(a, varargEnd(instruction));
             default -> {}
         }
         return before;
     }
 
-    private static void use(BitSet registers, int operand) {
-        if (operand < Op.CONSTANT) {
+    private static void markOperandLive(BitSet registers, int operand) {
+        if (operand < Op.FIRST_CONSTANT) {
             registers.set(operand);
         }
     }

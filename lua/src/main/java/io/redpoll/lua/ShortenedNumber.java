@@ -13,36 +13,36 @@ final class ShortenedNumber {
     private final byte[] bytes;
     private final int end;
     private final StringBuilder digits = new StringBuilder(DIGITS_MAX + 32);
-    private int at;
+    private int position;
     /// Position of the point relative to the first non-zero digit: 2 for `12.5`, −2 for `0.005`.
-    private long point;
-    private boolean hasRest;
+    private long pointPosition;
+    private boolean hasDroppedNonZeroDigit;
 
     private ShortenedNumber(byte[] bytes, int from, int end) {
         this.bytes = bytes;
-        this.at = from;
+        this.position = from;
         this.end = end;
     }
 
     /// Returns the shortened text of a decimal number, which may have a point and an exponent after `e`.
-    static String decimal(byte[] bytes, int from, int end) {
+    static String shortenDecimal(byte[] bytes, int from, int end) {
         var number = new ShortenedNumber(bytes, from, end);
         number.readDigits(10);
-        return "0." + number.digits + "e" + (number.point + number.exponent());
+        return "0." + number.digits + "e" + (number.pointPosition + number.readExponent());
     }
 
     /// Returns the shortened text of a hexadecimal number, which may have a point and a binary exponent after `p`.
-    static String hexadecimal(byte[] bytes, int from, int end) {
+    static String shortenHexadecimal(byte[] bytes, int from, int end) {
         var number = new ShortenedNumber(bytes, from, end);
         number.readDigits(16);
-        return "0x0." + number.digits + "p" + (4 * number.point + number.exponent());
+        return "0x0." + number.digits + "p" + (4 * number.pointPosition + number.readExponent());
     }
 
     private void readDigits(int radix) {
         boolean isFraction = false;
-        for (; at < end; at++) {
-            int digit = Character.digit(bytes[at], radix);
-            if (bytes[at] == '.') {
+        for (; position < end; position++) {
+            int digit = Character.digit(bytes[position], radix);
+            if (bytes[position] == '.') {
                 isFraction = true;
             } else if (digit < 0) {
                 break;
@@ -50,32 +50,32 @@ final class ShortenedNumber {
                 add(digit, isFraction);
             }
         }
-        digits.append(hasRest ? "1" : "0");
+        digits.append(hasDroppedNonZeroDigit ? "1" : "0");
     }
 
     private void add(int digit, boolean isFraction) {
         if (digit == 0 && digits.isEmpty()) {
-            point -= isFraction ? 1 : 0;
+            pointPosition -= isFraction ? 1 : 0;
             return;
         }
-        point += isFraction ? 0 : 1;
+        pointPosition += isFraction ? 0 : 1;
         if (digits.length() < DIGITS_MAX) {
-            digits.append((char) bytes[at]);
+            digits.append((char) bytes[position]);
         } else {
-            hasRest |= digit != 0;
+            hasDroppedNonZeroDigit |= digit != 0;
         }
     }
 
-    private long exponent() {
-        if (at == end) {
+    private long readExponent() {
+        if (position == end) {
             return 0;
         }
-        at++;
-        boolean isNegative = bytes[at] == '-';
+        position++;
+        boolean isNegative = bytes[position] == '-';
         long exponent = 0;
-        for (; at < end; at++) {
-            if (bytes[at] >= '0' && bytes[at] <= '9') {
-                exponent = Math.min(exponent * 10 + bytes[at] - '0', EXPONENT_MAX);
+        for (; position < end; position++) {
+            if (bytes[position] >= '0' && bytes[position] <= '9') {
+                exponent = Math.min(exponent * 10 + bytes[position] - '0', EXPONENT_MAX);
             }
         }
         return isNegative ? -exponent : exponent;

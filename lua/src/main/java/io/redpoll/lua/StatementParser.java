@@ -12,13 +12,13 @@ final class StatementParser {
     private final Lexer lexer;
     private final TokenChecks tokens;
     private final FunctionBuilder function;
-    private final ExpressionParser expressions;
+    private final ExpressionParser expressionParser;
 
     StatementParser(Lexer lexer, TokenChecks tokens, FunctionBuilder function) {
         this.lexer = lexer;
         this.tokens = tokens;
         this.function = function;
-        this.expressions = new ExpressionParser(lexer, tokens, function);
+        this.expressionParser = new ExpressionParser(lexer, tokens, function);
     }
 
     private boolean isBlockEnd() {
@@ -29,320 +29,320 @@ final class StatementParser {
     }
 
     /// Parses all statements up to the end of a block.
-    void statements() throws LuaSyntaxError {
+    void parseStatements() throws LuaSyntaxError {
         boolean isLast = false;
         tokens.enterLevel();
         while (!isLast && !isBlockEnd()) {
-            isLast = statement();
-            tokens.testNext(';');
-            function.freeRegister = function.activeCount;
+            isLast = parseStatement();
+            tokens.skipIf(';');
+            function.firstFreeRegister = function.activeLocalCount;
         }
         tokens.leaveLevel();
     }
 
-    private void block() throws LuaSyntaxError {
+    private void parseBlock() throws LuaSyntaxError {
         function.enterBlock(false);
-        statements();
+        parseStatements();
         function.leaveBlock();
     }
 
     /// Parses a statement; returns whether it must be the last one of its block.
-    private boolean statement() throws LuaSyntaxError {
+    private boolean parseStatement() throws LuaSyntaxError {
         int line = lexer.line;
         switch (lexer.token) {
-            case Token.IF -> ifStatement(line);
-            case Token.WHILE -> whileStatement(line);
+            case Token.IF -> parseIf(line);
+            case Token.WHILE -> parseWhile(line);
             case Token.DO -> {
-                lexer.next();
-                block();
-                tokens.checkMatch(Token.END, Token.DO, line);
+                lexer.nextToken();
+                parseBlock();
+                tokens.expectClosing(Token.END, Token.DO, line);
             }
-            case Token.FOR -> forStatement(line);
-            case Token.REPEAT -> repeatStatement(line);
-            case Token.FUNCTION -> functionStatement(line);
+            case Token.FOR -> parseFor(line);
+            case Token.REPEAT -> parseRepeat(line);
+            case Token.FUNCTION -> parseFunctionStatement(line);
             case Token.LOCAL -> {
-                lexer.next();
-                if (tokens.testNext(Token.FUNCTION)) {
-                    localFunction();
+                lexer.nextToken();
+                if (tokens.skipIf(Token.FUNCTION)) {
+                    parseLocalFunction();
                 } else {
-                    localStatement();
+                    parseLocalStatement();
                 }
             }
             case Token.RETURN -> {
-                returnStatement();
+                parseReturn();
                 return true;
             }
             case Token.BREAK -> {
-                lexer.next();
-                breakLoop();
+                lexer.nextToken();
+                emitBreak();
                 return true;
             }
-            default -> expressionStatement();
+            default -> parseCallOrAssignment();
         }
         return false;
     }
 
-    private void ifStatement(int line) throws LuaSyntaxError {
+    private void parseIf(int line) throws LuaSyntaxError {
         int exits = CodeBuffer.NO_JUMP;
-        int otherwise = testThenBlock();
+        int otherwise = parseConditionAndBlock();
         while (lexer.token == Token.ELSEIF) {
-            exits = function.code.join(exits, function.code.jump());
+            exits = function.code.joinJumpLists(exits, function.code.emitJump());
             function.code.patchToHere(otherwise);
-            otherwise = testThenBlock();
+            otherwise = parseConditionAndBlock();
         }
         if (lexer.token == Token.ELSE) {
-            exits = function.code.join(exits, function.code.jump());
+            exits = function.code.joinJumpLists(exits, function.code.emitJump());
             function.code.patchToHere(otherwise);
-            lexer.next();
-            block();
+            lexer.nextToken();
+            parseBlock();
         } else {
-            exits = function.code.join(exits, otherwise);
+            exits = function.code.joinJumpLists(exits, otherwise);
         }
         function.code.patchToHere(exits);
-        tokens.checkMatch(Token.END, Token.IF, line);
+        tokens.expectClosing(Token.END, Token.IF, line);
     }
 
-    private int testThenBlock() throws LuaSyntaxError {
-        lexer.next();
-        int exit = condition();
-        tokens.checkNext(Token.THEN);
-        block();
+    private int parseConditionAndBlock() throws LuaSyntaxError {
+        lexer.nextToken();
+        int exit = parseCondition();
+        tokens.expectAndSkip(Token.THEN);
+        parseBlock();
         return exit;
     }
 
     /// The jumps taken if the condition is false.
-    private int condition() throws LuaSyntaxError {
-        var e = expressions.expression();
+    private int parseCondition() throws LuaSyntaxError {
+        var e = expressionParser.parseExpression();
         if (e.kind == Kind.NIL) {
             e.kind = Kind.FALSE;
         }
-        function.goIfTrue(e);
-        return e.whenFalse;
+        function.fallThroughIfTrue(e);
+        return e.falseJumps;
     }
 
-    private void whileStatement(int line) throws LuaSyntaxError {
-        lexer.next();
-        int start = function.code.label();
-        int exit = condition();
+    private void parseWhile(int line) throws LuaSyntaxError {
+        lexer.nextToken();
+        int start = function.code.markJumpTarget();
+        int exit = parseCondition();
         function.enterBlock(true);
-        tokens.checkNext(Token.DO);
-        block();
-        function.code.patch(function.code.jump(), start);
-        tokens.checkMatch(Token.END, Token.WHILE, line);
+        tokens.expectAndSkip(Token.DO);
+        parseBlock();
+        function.code.patchJumps(function.code.emitJump(), start);
+        tokens.expectClosing(Token.END, Token.WHILE, line);
         function.leaveBlock();
         function.code.patchToHere(exit);
     }
 
-    private void repeatStatement(int line) throws LuaSyntaxError {
-        int start = function.code.label();
+    private void parseRepeat(int line) throws LuaSyntaxError {
+        int start = function.code.markJumpTarget();
         function.enterBlock(true);
         function.enterBlock(false);
-        var scope = Objects.requireNonNull(function.block);
-        lexer.next();
-        statements();
-        tokens.checkMatch(Token.UNTIL, Token.REPEAT, line);
-        int exit = condition();
-        if (scope.hasCaptured) {
-            breakLoop();
+        var scope = Objects.requireNonNull(function.currentBlock);
+        lexer.nextToken();
+        parseStatements();
+        tokens.expectClosing(Token.UNTIL, Token.REPEAT, line);
+        int exit = parseCondition();
+        if (scope.hasCapturedLocals) {
+            emitBreak();
             function.code.patchToHere(exit);
             function.leaveBlock();
-            function.code.patch(function.code.jump(), start);
+            function.code.patchJumps(function.code.emitJump(), start);
         } else {
             function.leaveBlock();
-            function.code.patch(exit, start);
+            function.code.patchJumps(exit, start);
         }
         function.leaveBlock();
     }
 
-    private void breakLoop() throws LuaSyntaxError {
-        var at = function.block;
+    private void emitBreak() throws LuaSyntaxError {
+        var at = function.currentBlock;
         boolean hasCaptured = false;
         while (at != null && !at.isLoop) {
-            hasCaptured |= at.hasCaptured;
+            hasCaptured |= at.hasCapturedLocals;
             at = at.enclosing;
         }
         if (at == null) {
             throw lexer.error("no loop to break");
         }
         if (hasCaptured) {
-            function.code.emit(Op.abc(Op.CLOSE, at.activeCount, 0, 0));
+            function.code.emit(Op.encodeAbc(Op.CLOSE, at.activeLocalCount, 0, 0));
         }
-        at.breaks = function.code.join(at.breaks, function.code.jump());
+        at.breakJumps = function.code.joinJumpLists(at.breakJumps, function.code.emitJump());
     }
 
-    private void forStatement(int line) throws LuaSyntaxError {
+    private void parseFor(int line) throws LuaSyntaxError {
         function.enterBlock(true);
-        lexer.next();
-        var variable = tokens.checkName();
+        lexer.nextToken();
+        var variable = tokens.expectName();
         switch (lexer.token) {
-            case '=' -> numericFor(variable, line);
-            case ',', Token.IN -> genericFor(variable);
+            case '=' -> parseNumericFor(variable, line);
+            case ',', Token.IN -> parseGenericFor(variable);
             default -> throw lexer.error("'=' or 'in' expected");
         }
-        tokens.checkMatch(Token.END, Token.FOR, line);
+        tokens.expectClosing(Token.END, Token.FOR, line);
         function.leaveBlock();
     }
 
-    private void numericFor(LuaString variable, int line) throws LuaSyntaxError {
-        int base = function.freeRegister;
-        declareHidden("(for index)", 0);
-        declareHidden("(for limit)", 1);
-        declareHidden("(for step)", 2);
-        function.declare(variable, 3);
-        tokens.checkNext('=');
-        function.toNextRegister(expressions.expression());
-        tokens.checkNext(',');
-        function.toNextRegister(expressions.expression());
-        if (tokens.testNext(',')) {
-            function.toNextRegister(expressions.expression());
+    private void parseNumericFor(LuaString variable, int line) throws LuaSyntaxError {
+        int base = function.firstFreeRegister;
+        declareHiddenLocal("(for index)", 0);
+        declareHiddenLocal("(for limit)", 1);
+        declareHiddenLocal("(for step)", 2);
+        function.declareLocal(variable, 3);
+        tokens.expectAndSkip('=');
+        function.toNextRegister(expressionParser.parseExpression());
+        tokens.expectAndSkip(',');
+        function.toNextRegister(expressionParser.parseExpression());
+        if (tokens.skipIf(',')) {
+            function.toNextRegister(expressionParser.parseExpression());
         } else {
-            function.code.emit(Op.abx(Op.LOADK, function.freeRegister, function.constant(1)));
-            function.reserve(1);
+            function.code.emit(Op.encodeAbx(Op.LOADK, function.firstFreeRegister, function.addConstant(1)));
+            function.reserveRegisters(1);
         }
-        forBody(base, line, 1, true);
+        parseForBody(base, line, 1, true);
     }
 
-    private void declareHidden(String text, int number) throws LuaSyntaxError {
-        function.declare(LuaString.of(text), number);
+    private void declareHiddenLocal(String text, int number) throws LuaSyntaxError {
+        function.declareLocal(LuaString.of(text), number);
     }
 
-    private void genericFor(LuaString first) throws LuaSyntaxError {
-        int base = function.freeRegister;
-        declareHidden("(for generator)", 0);
-        declareHidden("(for state)", 1);
-        declareHidden("(for control)", 2);
-        function.declare(first, 3);
+    private void parseGenericFor(LuaString first) throws LuaSyntaxError {
+        int base = function.firstFreeRegister;
+        declareHiddenLocal("(for generator)", 0);
+        declareHiddenLocal("(for state)", 1);
+        declareHiddenLocal("(for control)", 2);
+        function.declareLocal(first, 3);
         int count = 1;
-        while (tokens.testNext(',')) {
-            function.declare(tokens.checkName(), 3 + count++);
+        while (tokens.skipIf(',')) {
+            function.declareLocal(tokens.expectName(), 3 + count++);
         }
-        tokens.checkNext(Token.IN);
+        tokens.expectAndSkip(Token.IN);
         int line = lexer.line;
         var e = new Expression();
-        adjust(3, expressions.expressions(e), e);
-        function.checkStack(3);
-        forBody(base, line, count, false);
+        adjustValueCount(3, expressionParser.parseExpressionList(e), e);
+        function.ensureStackSize(3);
+        parseForBody(base, line, count, false);
     }
 
-    private void forBody(int base, int line, int variableCount, boolean isNumeric) throws LuaSyntaxError {
-        function.activate(3);
-        tokens.checkNext(Token.DO);
+    private void parseForBody(int base, int line, int variableCount, boolean isNumeric) throws LuaSyntaxError {
+        function.activateLocals(3);
+        tokens.expectAndSkip(Token.DO);
         int entry = isNumeric
-                ? function.code.emit(Op.withJump(Op.abx(Op.FORPREP, base, 0), CodeBuffer.NO_JUMP))
-                : function.code.jump();
+                ? function.code.emit(Op.withJumpOffset(Op.encodeAbx(Op.FORPREP, base, 0), CodeBuffer.NO_JUMP))
+                : function.code.emitJump();
         function.enterBlock(false);
-        function.activate(variableCount);
-        function.reserve(variableCount);
-        block();
+        function.activateLocals(variableCount);
+        function.reserveRegisters(variableCount);
+        parseBlock();
         function.leaveBlock();
         function.code.patchToHere(entry);
         int end = isNumeric
-                ? function.code.emit(Op.withJump(Op.abx(Op.FORLOOP, base, 0), CodeBuffer.NO_JUMP))
-                : function.code.emit(Op.abc(Op.TFORLOOP, base, 0, variableCount));
-        function.code.fixLine(line);
-        function.code.patch(isNumeric ? end : function.code.jump(), entry + 1);
+                ? function.code.emit(Op.withJumpOffset(Op.encodeAbx(Op.FORLOOP, base, 0), CodeBuffer.NO_JUMP))
+                : function.code.emit(Op.encodeAbc(Op.TFORLOOP, base, 0, variableCount));
+        function.code.setLastLine(line);
+        function.code.patchJumps(isNumeric ? end : function.code.emitJump(), entry + 1);
     }
 
-    private void functionStatement(int line) throws LuaSyntaxError {
-        lexer.next();
+    private void parseFunctionStatement(int line) throws LuaSyntaxError {
+        lexer.nextToken();
         var variable = new Expression();
-        expressions.singleVariable(variable);
+        expressionParser.parseVariable(variable);
         boolean isMethod = false;
         while (lexer.token == '.') {
-            expressions.field(variable);
+            expressionParser.field(variable);
         }
         if (lexer.token == ':') {
             isMethod = true;
-            expressions.field(variable);
+            expressionParser.field(variable);
         }
         var body = new Expression();
-        Parser.function(lexer, tokens, function, body, isMethod, line);
+        Parser.parseNestedFunction(lexer, tokens, function, body, isMethod, line);
         function.store(variable, body);
-        function.code.fixLine(line);
+        function.code.setLastLine(line);
     }
 
-    private void localFunction() throws LuaSyntaxError {
-        function.declare(tokens.checkName(), 0);
-        var variable = new Expression().set(Kind.LOCAL, function.freeRegister);
-        function.reserve(1);
-        function.activate(1);
+    private void parseLocalFunction() throws LuaSyntaxError {
+        function.declareLocal(tokens.expectName(), 0);
+        var variable = new Expression().set(Kind.LOCAL, function.firstFreeRegister);
+        function.reserveRegisters(1);
+        function.activateLocals(1);
         var body = new Expression();
-        Parser.function(lexer, tokens, function, body, false, lexer.line);
+        Parser.parseNestedFunction(lexer, tokens, function, body, false, lexer.line);
         function.store(variable, body);
         function.startLastLocalHere();
     }
 
-    private void localStatement() throws LuaSyntaxError {
+    private void parseLocalStatement() throws LuaSyntaxError {
         int count = 0;
         do {
-            function.declare(tokens.checkName(), count++);
-        } while (tokens.testNext(','));
+            function.declareLocal(tokens.expectName(), count++);
+        } while (tokens.skipIf(','));
         var e = new Expression();
-        adjust(count, tokens.testNext('=') ? expressions.expressions(e) : 0, e);
-        function.activate(count);
+        adjustValueCount(count, tokens.skipIf('=') ? expressionParser.parseExpressionList(e) : 0, e);
+        function.activateLocals(count);
     }
 
-    private void returnStatement() throws LuaSyntaxError {
-        lexer.next();
+    private void parseReturn() throws LuaSyntaxError {
+        lexer.nextToken();
         if (isBlockEnd() || lexer.token == ';') {
-            function.returns(0, 0);
+            function.emitReturn(0, 0);
             return;
         }
         var e = new Expression();
-        int count = expressions.expressions(e);
+        int count = expressionParser.parseExpressionList(e);
         if (e.hasManyResults()) {
-            function.setResults(e, FunctionBuilder.ALL_RESULTS);
+            function.setResultCount(e, FunctionBuilder.ALL_RESULTS);
             if (e.kind == Kind.CALL && count == 1) {
-                int call = function.code.at(e.info);
-                function.code.set(e.info, (call & ~0x3f) | Op.TAILCALL);
+                int call = function.code.instructionAt(e.registerOrIndex);
+                function.code.set(e.registerOrIndex, (call & ~0x3f) | Op.TAILCALL);
             }
-            function.returns(function.activeCount, FunctionBuilder.ALL_RESULTS);
+            function.emitReturn(function.activeLocalCount, FunctionBuilder.ALL_RESULTS);
         } else if (count == 1) {
-            function.returns(function.toAnyRegister(e), 1);
+            function.emitReturn(function.toAnyRegister(e), 1);
         } else {
             function.toNextRegister(e);
-            function.returns(function.activeCount, count);
+            function.emitReturn(function.activeLocalCount, count);
         }
     }
 
-    private void expressionStatement() throws LuaSyntaxError {
+    private void parseCallOrAssignment() throws LuaSyntaxError {
         var e = new Expression();
-        expressions.primaryExpression(e);
+        expressionParser.parsePrimaryExpression(e);
         if (e.kind == Kind.CALL) {
-            function.code.set(e.info, Op.withC(function.code.at(e.info), 1));
+            function.code.set(e.registerOrIndex, Op.withC(function.code.instructionAt(e.registerOrIndex), 1));
         } else {
-            assignment(e);
+            parseAssignment(e);
         }
     }
 
-    private void assignment(Expression first) throws LuaSyntaxError {
-        var last = target(null, first);
+    private void parseAssignment(Expression first) throws LuaSyntaxError {
+        var last = newAssignmentTarget(null, first);
         int count = 1;
-        while (tokens.testNext(',')) {
+        while (tokens.skipIf(',')) {
             var next = new Expression();
-            expressions.primaryExpression(next);
+            expressionParser.parsePrimaryExpression(next);
             if (next.kind == Kind.LOCAL) {
-                avoidConflict(last, next);
+                copyConflictingLocal(last, next);
             }
             function.checkLimit(count++, tokens.levelsLeft(), "variables in assignment");
-            last = target(last, next);
+            last = newAssignmentTarget(last, next);
         }
-        tokens.checkNext('=');
+        tokens.expectAndSkip('=');
         var e = new Expression();
-        int values = expressions.expressions(e);
+        int values = expressionParser.parseExpressionList(e);
         if (values == count) {
             function.setOneResult(e);
             function.store(last.variable, e);
             last = last.previous;
         } else {
-            adjust(count, values, e);
+            adjustValueCount(count, values, e);
         }
         for (; last != null; last = last.previous) {
-            function.store(last.variable, new Expression().set(Kind.FIXED, function.freeRegister - 1));
+            function.store(last.variable, new Expression().set(Kind.FIXED, function.firstFreeRegister - 1));
         }
     }
 
-    private Target target(@Nullable Target previous, Expression variable) throws LuaSyntaxError {
+    private Target newAssignmentTarget(@Nullable Target previous, Expression variable) throws LuaSyntaxError {
         if (variable.kind.compareTo(Kind.LOCAL) < 0 || variable.kind.compareTo(Kind.INDEXED) > 0) {
             throw lexer.error("syntax error");
         }
@@ -351,48 +351,48 @@ final class StatementParser {
 
     /// Handles a multiple assignment such as `t[i], i = 1, 2`, which assigns to a local variable that an earlier target
     /// uses as its table or key. The earlier target then uses a copy of the variable.
-    private void avoidConflict(Target targets, Expression local) throws LuaSyntaxError {
-        int copy = function.freeRegister;
+    private void copyConflictingLocal(Target targets, Expression local) throws LuaSyntaxError {
+        int copy = function.firstFreeRegister;
         boolean hasConflict = false;
         for (var target = targets; target != null; target = target.previous) {
             var variable = target.variable;
             if (variable.kind == Kind.INDEXED) {
-                if (variable.info == local.info) {
+                if (variable.registerOrIndex == local.registerOrIndex) {
                     hasConflict = true;
-                    variable.info = copy;
+                    variable.registerOrIndex = copy;
                 }
-                if (variable.aux == local.info) {
+                if (variable.keyOperand == local.registerOrIndex) {
                     hasConflict = true;
-                    variable.aux = copy;
+                    variable.keyOperand = copy;
                 }
             }
         }
         if (hasConflict) {
-            function.code.emit(Op.abc(Op.MOVE, copy, local.info, 0));
-            function.reserve(1);
+            function.code.emit(Op.encodeAbc(Op.MOVE, copy, local.registerOrIndex, 0));
+            function.reserveRegisters(1);
         }
     }
 
     /// Adjusts the number of values in an expression list to the number of variables. The code for the last expression
     /// has not been completed yet.
-    private void adjust(int variables, int values, Expression last) throws LuaSyntaxError {
+    private void adjustValueCount(int variables, int values, Expression last) throws LuaSyntaxError {
         int extra = variables - values;
         if (last.hasManyResults()) {
             extra = Math.max(extra + 1, 0);
-            function.setResults(last, extra);
+            function.setResultCount(last, extra);
             if (extra > 1) {
-                function.reserve(extra - 1);
+                function.reserveRegisters(extra - 1);
             }
         } else {
             if (last.kind != Kind.VOID) {
                 function.toNextRegister(last);
             }
             if (extra > 0) {
-                int register = function.freeRegister;
-                function.reserve(extra);
-                function.nil(register, extra);
+                int register = function.firstFreeRegister;
+                function.reserveRegisters(extra);
+                function.emitLoadNil(register, extra);
             }
         }
-        function.freeRegister -= Math.max(0, values - variables);
+        function.firstFreeRegister -= Math.max(0, values - variables);
     }
 }

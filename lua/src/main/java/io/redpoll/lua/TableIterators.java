@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The iterator functions that `pairs` and `ipairs` return. The interpreter runs loops over them without calls.
 final class TableIterators {
-    static final HostFunction NEXT = new HostFunction(TableIterators::next);
-    static final HostFunction NEXT_ITEM = new HostFunction(TableIterators::nextItem);
+    static final HostFunction PAIRS_ITERATOR = new HostFunction(TableIterators::next);
+    static final HostFunction IPAIRS_ITERATOR = new HostFunction(TableIterators::nextItem);
 
     private TableIterators() {}
 
@@ -37,11 +37,11 @@ final class TableIterators {
     /// from the stack, and writes the loop's variables above it. Returns false for any other iterator, or if there
     /// is an error to raise.
     static boolean tryAdvance(
-            HostFunction iterator, LuaTable table, @Nullable Object[] stack, int at, int wantedResults) {
-        var control = stack[at];
+            HostFunction iterator, LuaTable table, @Nullable Object[] stack, int controlIndex, int wantedResults) {
+        var control = stack[controlIndex];
         Object key;
         Object value;
-        if (iterator == NEXT) {
+        if (iterator == PAIRS_ITERATOR) {
             int slot = table.slotOf(control);
             if (slot < -1) {
                 return false;
@@ -49,19 +49,19 @@ final class TableIterators {
             slot = table.nextSlot(slot);
             key = slot < 0 ? null : table.keyAt(slot);
             value = slot < 0 ? null : table.valueAt(slot);
-        } else if (iterator == NEXT_ITEM && control instanceof Double index) {
+        } else if (iterator == IPAIRS_ITERATOR && control instanceof Double index) {
             int next = index.intValue() + 1;
             value = table.get(next);
             key = value == null ? null : Double.valueOf(next);
         } else {
             return false;
         }
-        stack[at + 1] = key;
+        stack[controlIndex + 1] = key;
         if (wantedResults > 1) {
-            stack[at + 2] = value;
+            stack[controlIndex + 2] = value;
         }
         for (int i = 2; i < wantedResults; i++) {
-            stack[at + 1 + i] = null;
+            stack[controlIndex + 1 + i] = null;
         }
         return true;
     }

@@ -7,85 +7,85 @@ final class TableParser {
     private final Lexer lexer;
     private final TokenChecks tokens;
     private final FunctionBuilder function;
-    private final ExpressionParser expressions;
+    private final ExpressionParser expressionParser;
 
     private final Expression table = new Expression();
     /// The last item of the list, which is not in a register yet.
-    private final Expression item = new Expression();
+    private final Expression lastItem = new Expression();
 
-    private int listCount;
+    private int listItemCount;
     private int fieldCount;
     /// Number of items that are in registers, but not in the table yet.
-    private int toStore;
+    private int pendingItemCount;
 
-    TableParser(Lexer lexer, TokenChecks tokens, FunctionBuilder function, ExpressionParser expressions) {
+    TableParser(Lexer lexer, TokenChecks tokens, FunctionBuilder function, ExpressionParser expressionParser) {
         this.lexer = lexer;
         this.tokens = tokens;
         this.function = function;
-        this.expressions = expressions;
+        this.expressionParser = expressionParser;
     }
 
     void parse(Expression e) throws LuaSyntaxError {
         int line = lexer.line;
-        int at = function.code.emit(Op.abc(Op.NEWTABLE, 0, 0, 0));
+        int at = function.code.emit(Op.encodeAbc(Op.NEWTABLE, 0, 0, 0));
         function.toNextRegister(e.set(Kind.RELOCATABLE, at));
         table.set(e);
-        tokens.checkNext('{');
+        tokens.expectAndSkip('{');
         do {
             if (lexer.token == '}') {
                 break;
             }
-            closeItem();
+            moveLastItemToRegister();
             if (lexer.token == '[' || (lexer.token == Token.NAME && lexer.lookahead() == '=')) {
-                keyedField();
+                parseKeyedField();
             } else {
-                expressions.expression(item);
-                listCount++;
-                toStore++;
+                expressionParser.parseExpression(lastItem);
+                listItemCount++;
+                pendingItemCount++;
             }
-        } while (tokens.testNext(',') || tokens.testNext(';'));
-        tokens.checkMatch('}', '{', line);
+        } while (tokens.skipIf(',') || tokens.skipIf(';'));
+        tokens.expectClosing('}', '{', line);
         storeLastItems();
-        int instruction = function.code.at(at);
-        function.code.set(at, Op.withC(Op.withB(instruction, Op.packSize(listCount)), Op.packSize(fieldCount)));
+        int instruction = function.code.instructionAt(at);
+        function.code.set(at, Op.withC(Op.withB(instruction, Op.packSize(listItemCount)), Op.packSize(fieldCount)));
     }
 
-    private void keyedField() throws LuaSyntaxError {
-        int register = function.freeRegister;
-        var key = lexer.token == Token.NAME ? expressions.nameAsKey() : expressions.bracketedKey();
+    private void parseKeyedField() throws LuaSyntaxError {
+        int register = function.firstFreeRegister;
+        var key = lexer.token == Token.NAME ? expressionParser.parseNameAsKey() : expressionParser.parseBracketedKey();
         fieldCount++;
-        tokens.checkNext('=');
+        tokens.expectAndSkip('=');
         int keyOperand = function.toOperand(key);
-        var value = expressions.expression();
-        function.code.emit(Op.abc(Op.SETTABLE, table.info, keyOperand, function.toOperand(value)));
-        function.freeRegister = register;
+        var value = expressionParser.parseExpression();
+        function.code.emit(Op.encodeAbc(Op.SETTABLE, table.registerOrIndex, keyOperand, function.toOperand(value)));
+        function.firstFreeRegister = register;
     }
 
-    private void closeItem() throws LuaSyntaxError {
-        if (item.kind == Kind.VOID) {
+    private void moveLastItemToRegister() throws LuaSyntaxError {
+        if (lastItem.kind == Kind.VOID) {
             return;
         }
-        function.toNextRegister(item);
-        item.set(Kind.VOID, 0);
-        if (FunctionBuilder.isListFull(toStore)) {
-            function.setList(table.info, listCount, toStore);
-            toStore = 0;
+        function.toNextRegister(lastItem);
+        lastItem.set(Kind.VOID, 0);
+        if (FunctionBuilder.isBatchFull(pendingItemCount)) {
+            function.setList(table.registerOrIndex, listItemCount, pendingItemCount);
+            pendingItemCount = 0;
         }
     }
 
     private void storeLastItems() throws LuaSyntaxError {
-        if (toStore == 0) {
+        if (pendingItemCount == 0) {
             return;
         }
-        if (item.hasManyResults()) {
-            function.setResults(item, FunctionBuilder.ALL_RESULTS);
-            function.setList(table.info, listCount, FunctionBuilder.ALL_RESULTS);
-            listCount--;
+        if (lastItem.hasManyResults()) {
+            function.setResultCount(lastItem, FunctionBuilder.ALL_RESULTS);
+            function.setList(table.registerOrIndex, listItemCount, FunctionBuilder.ALL_RESULTS);
+            listItemCount--;
         } else {
-            if (item.kind != Kind.VOID) {
-                function.toNextRegister(item);
+            if (lastItem.kind != Kind.VOID) {
+                function.toNextRegister(lastItem);
             }
-            function.setList(table.info, listCount, toStore);
+            function.setList(table.registerOrIndex, listItemCount, pendingItemCount);
         }
     }
 }

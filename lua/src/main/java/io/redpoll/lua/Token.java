@@ -40,11 +40,11 @@ final class Token {
         "<name>", "<string>", "<eof>"
     };
 
-    private static final java.util.Map<LuaString, Integer> WORDS = words();
+    private static final java.util.Map<LuaString, Integer> RESERVED_WORDS = indexReservedWords();
 
     private Token() {}
 
-    private static java.util.Map<LuaString, Integer> words() {
+    private static java.util.Map<LuaString, Integer> indexReservedWords() {
         var words = new java.util.HashMap<LuaString, Integer>();
         for (int kind = AND; kind <= WHILE; kind++) {
             words.put(LuaString.of(TEXTS[kind - AND]), kind);
@@ -54,7 +54,7 @@ final class Token {
 
     /// The kind of a reserved word, or NAME.
     static int ofWord(LuaString word) {
-        return WORDS.getOrDefault(word, NAME);
+        return RESERVED_WORDS.getOrDefault(word, NAME);
     }
 
     static String text(int kind) {

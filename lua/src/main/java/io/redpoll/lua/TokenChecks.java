@@ -2,67 +2,68 @@ package io.redpoll.lua;
 
 /// Reads the tokens that the grammar expects next, and limits the nesting depth of a program.
 final class TokenChecks {
-    private static final int LEVELS_MAX = 200;
+    private static final int NESTING_LEVELS_MAX = 200;
 
     private final Lexer lexer;
-    private int level;
+    private int nestingLevel;
 
-    /// @param level the nesting depth at which parsing starts
-    TokenChecks(Lexer lexer, int level) {
+    /// @param nestingLevel the nesting depth at which parsing starts
+    TokenChecks(Lexer lexer, int nestingLevel) {
         this.lexer = lexer;
-        this.level = level;
+        this.nestingLevel = nestingLevel;
     }
 
     void enterLevel() throws LuaSyntaxError {
-        if (++level > LEVELS_MAX) {
+        if (++nestingLevel > NESTING_LEVELS_MAX) {
             throw lexer.errorWithoutToken("chunk has too many syntax levels");
         }
     }
 
     void leaveLevel() {
-        level--;
+        nestingLevel--;
     }
 
     /// How many more levels of nesting are allowed.
     int levelsLeft() {
-        return LEVELS_MAX - level;
+        return NESTING_LEVELS_MAX - nestingLevel;
     }
 
     /// Skips the current token if it is of this kind; returns whether it was.
-    boolean testNext(int token) throws LuaSyntaxError {
+    boolean skipIf(int token) throws LuaSyntaxError {
         if (lexer.token != token) {
             return false;
         }
-        lexer.next();
+        lexer.nextToken();
         return true;
     }
 
-    void check(int token) throws LuaSyntaxError {
+    void expect(int token) throws LuaSyntaxError {
         if (lexer.token != token) {
             throw lexer.error("'" + Token.text(token) + "' expected");
         }
     }
 
-    void checkNext(int token) throws LuaSyntaxError {
-        check(token);
-        lexer.next();
+    void expectAndSkip(int token) throws LuaSyntaxError {
+        expect(token);
+        lexer.nextToken();
     }
 
-    /// Skips the closing token `what`, which matches the token `opener` in `line`. A missing token is a syntax error.
-    void checkMatch(int what, int opener, int line) throws LuaSyntaxError {
-        if (!testNext(what)) {
+    /// Skips the closing token `closer`, which matches the token `opener` in `line`. A missing token is a syntax
+    /// error.
+    void expectClosing(int closer, int opener, int line) throws LuaSyntaxError {
+        if (!skipIf(closer)) {
             if (line == lexer.line) {
-                check(what);
+                expect(closer);
             }
-            throw lexer.error(
-                    "'" + Token.text(what) + "' expected (to close '" + Token.text(opener) + "' at line " + line + ")");
+            throw lexer.error("'" + Token.text(closer) + "' expected (to close '" + Token.text(opener) + "' at line "
+                    + line + ")");
         }
     }
 
-    LuaString checkName() throws LuaSyntaxError {
-        check(Token.NAME);
-        var found = lexer.string;
-        lexer.next();
+    LuaString expectName() throws LuaSyntaxError {
+        expect(Token.NAME);
+        var found = lexer.tokenString;
+        lexer.nextToken();
         return found;
     }
 }

@@ -12,13 +12,13 @@ final class Upvalue {
     private @Nullable Object value;
 
     /// The traversal that last counted this variable. See [LiveMemory].
-    private int visit;
+    private int lastTraversalId;
 
     Upvalue() {}
 
-    Upvalue(Coroutine owner, int index) {
+    Upvalue(Coroutine owner, int stackIndex) {
         this.owner = owner;
-        this.index = index;
+        this.index = stackIndex;
     }
 
     /// The coroutine that this variable keeps alive; null once it is closed.
@@ -50,12 +50,12 @@ final class Upvalue {
     }
 
     /// Counts this variable, its value, and the coroutine that it keeps alive while it is open.
-    void countIn(LiveMemory memory) {
-        if (visit != memory.visit && !memory.isAboveLimit()) {
-            visit = memory.visit;
+    void countMemory(LiveMemory memory) {
+        if (lastTraversalId != memory.traversalId && !memory.isAboveLimit()) {
+            lastTraversalId = memory.traversalId;
             memory.add(OBJECT_BYTES);
-            memory.reach(get());
-            memory.reach(owner);
+            memory.countValue(get());
+            memory.countValue(owner);
         }
     }
 }

@@ -34,6 +34,7 @@ class CapturedVariablesTest {
     void measuringStopsAboveTheLimit() {
         var functions = keeping(20_000);
 
-        assertTrue(LuaRun.memoryOf(functions, 100_000) < LuaRun.memoryOf(functions, Long.MAX_VALUE) / 2);
+        assertTrue(
+                LuaRun.reachableBytesOf(functions, 100_000) < LuaRun.reachableBytesOf(functions, Long.MAX_VALUE) / 2);
     }
 }

@@ -45,7 +45,7 @@ class ChargedResultsTest {
 
     @Test
     void resultsAndErrorsOfAllLibraryFunctionsAreCharged() {
-        var run = new LuaRun(globals, LuaRun.MEMORY_MAX);
+        var run = new LuaRun(globals, LuaRun.DEFAULT_MEMORY_BYTES_MAX);
         Scripts.compile(ALL_CALLS).execute(run, new HostFunction(this::check));
 
         assertTrue(unchargedBytes.keySet().containsAll(List.of("xpcall", "string.gmatch")));
@@ -77,7 +77,7 @@ class ChargedResultsTest {
         for (int i = 0; i < arguments.length; i++) {
             arguments[i] = call.at(i + 2);
         }
-        var run = new LuaRun(globals, LuaRun.MEMORY_MAX);
+        var run = new LuaRun(globals, LuaRun.DEFAULT_MEMORY_BYTES_MAX);
         var kept = new ArrayList<LuaFunction>();
         long before = 0;
         long after = 0;
@@ -85,9 +85,9 @@ class ChargedResultsTest {
         for (int i = 0; i < 3; i++) {
             var holder = new HostFunction(_ -> {}, LuaCalls.call(run, pcall, arguments));
             kept.add(holder);
-            holderBytes += holder.bytes();
+            holderBytes += holder.heapBytes();
             before = after;
-            after = LuaRun.memoryOf(kept, Long.MAX_VALUE) - holderBytes - run.allocatedBytes();
+            after = LuaRun.reachableBytesOf(kept, Long.MAX_VALUE) - holderBytes - run.allocatedBytes();
         }
         unchargedBytes.merge(call.string(1).toString(), after - before, Math::max);
     }

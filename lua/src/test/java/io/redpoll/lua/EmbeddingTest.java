@@ -20,7 +20,7 @@ final class EmbeddingTest {
         globals.put(setUp, "greet", new HostFunction(call -> call.push(LuaString.of("hello, " + call.string(1)))));
         var code = LuaCode.compile(LuaString.of("return greet(...):upper()"), "@example");
 
-        var run = new LuaRun(globals.copy(), LuaRun.MEMORY_MAX);
+        var run = new LuaRun(globals.copy(), LuaRun.DEFAULT_MEMORY_BYTES_MAX);
         run.setStringMetatable(strings);
         var results = code.execute(run, LuaString.of("world"));
 
@@ -46,7 +46,7 @@ final class EmbeddingTest {
         var run = Scripts.run();
         var code = Scripts.compile("local x\n\nerror({code = 1})");
         var error = assertThrows(LuaError.class, () -> code.execute(run));
-        assertEquals("@user_script", error.source());
+        assertEquals("@user_script", error.chunkName());
         assertEquals(3, error.line());
     }
 

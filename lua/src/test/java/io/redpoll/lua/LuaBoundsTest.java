@@ -81,11 +81,11 @@ final class LuaBoundsTest {
         var run = Scripts.run();
         var table = new LuaTable();
         for (int i = 0; i < 64; i++) {
-            table.setSlot(table.slotFor(run, i + 0.5), true);
+            table.setSlot(table.findOrAddSlot(run, i + 0.5), true);
         }
         run.stop();
 
-        assertThrows(LuaStopped.class, () -> table.slotFor(run, -0.5));
+        assertThrows(LuaStopped.class, () -> table.findOrAddSlot(run, -0.5));
 
         for (int i = 0; i < 64; i++) {
             assertEquals(true, table.valueAt(table.slotOf(i + 0.5)));
@@ -152,7 +152,7 @@ final class LuaBoundsTest {
 
     @Test
     @Timeout(60)
-    void garbageDoesNotCount() {
+    void garbageDoesNotCountAsMemory() {
         assertEquals(
                 "done",
                 Scripts.eval(
@@ -163,7 +163,7 @@ final class LuaBoundsTest {
 
     @Test
     @Timeout(60)
-    void garbageOfFailedCallsDoesNotCount() {
+    void garbageOfFailedCallsDoesNotCountAsMemory() {
         assertEquals(
                 "false true",
                 Scripts.eval(
@@ -322,15 +322,15 @@ final class LuaBoundsTest {
 
     @Test
     void functionIsInterpretedWhileClassesTakeTooMuchMemory() {
-        var function = Scripts.compile("return 1").main;
-        var charge = HotFunctions.charge(Object.class, HotFunctions.CLASSES_BYTES_MAX);
+        var function = Scripts.compile("return 1").mainProfile;
+        var charge = HotFunctions.chargeClassMemory(Object.class, HotFunctions.CLASSES_BYTES_MAX);
         try {
             HotFunctions.compile(function, 0, 0);
         } finally {
             charge.clean();
         }
 
-        assertNull(function.compiled);
+        assertNull(function.compiledFunction);
     }
 
     @Test
@@ -378,7 +378,7 @@ final class LuaBoundsTest {
         coroutine.push(LuaString.EMPTY);
         var old = coroutine.stack;
 
-        coroutine.reserve(old.length);
+        coroutine.reserveStack(old.length);
 
         assertNull(old[1]);
     }
@@ -399,7 +399,7 @@ final class LuaBoundsTest {
     /// An open variable would let a library keep the whole run alive.
     @ParameterizedTest
     @ValueSource(strings = {"body()", "coroutine.wrap(body)()"})
-    void variablesAreClosedIfARunIsStoppedWhileItsErrorIsCounted(String call) {
+    void upvaluesAreClosedIfRunStopsWhileChargingItsError(String call) {
         var run = Scripts.run(MEMORY_MAX);
         var kept = new ArrayList<LuaClosure>();
         var fail = new HostFunction(host -> {
@@ -416,7 +416,7 @@ final class LuaBoundsTest {
     }
 
     @Test
-    void valueOfAnErrorCountsWhileItsHandlerRuns() {
+    void errorValueCountsAsMemoryWhileItsHandlerRuns() {
         assertEquals("not enough memory", Scripts.eval(Scripts.run(1 << 20), """
                 local text, depth = ('x'):rep(1e5), 0
                 local function nest(message)
@@ -429,14 +429,14 @@ final class LuaBoundsTest {
 
     /// Each call stores all numbers that are read later.
     @Test
-    void translationOfATooLongFunctionEndsEarly() {
+    void compilationOfAnOversizedFunctionStopsEarly() {
         var names = IntStream.range(0, 100).mapToObj(i -> "v" + i).collect(Collectors.joining(","));
         var function = Scripts.compile(
                         "local f," + names + " = nil" + ",1".repeat(100) + " f" + "()".repeat(700) + " return " + names)
-                .main
+                .mainProfile
                 .prototype;
-        assertNotNull(
-                FunctionCompiler.compile(Scripts.compile("for i = 1, 9 do end for i = 1, 9 do end").main.prototype));
+        assertNotNull(FunctionCompiler.compile(
+                Scripts.compile("for i = 1, 9 do end for i = 1, 9 do end").mainProfile.prototype));
         var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long before = threads.getCurrentThreadAllocatedBytes();
         assertNull(FunctionCompiler.compile(function));

@@ -17,14 +17,14 @@ public final class Scripts {
         LOOPS_COMPILED;
 
         LuaCode of(LuaCode code) {
-            compile(code.main);
+            compile(code.mainProfile);
             return code;
         }
 
         private void compile(FunctionProfile profile) {
             var prototype = profile.prototype;
             if (this == COMPILED) {
-                profile.compiled = FunctionCompiler.compile(prototype);
+                profile.compiledFunction = FunctionCompiler.compile(prototype);
             } else if (this == LOOPS_COMPILED) {
                 for (int pc = 0; pc < prototype.code.length; pc++) {
                     int operation = Op.of(prototype.code[pc]);
@@ -33,7 +33,7 @@ public final class Scripts {
                     }
                 }
             }
-            for (var inner : profile.functions) {
+            for (var inner : profile.nestedProfiles) {
                 compile(inner);
             }
         }
@@ -64,7 +64,7 @@ public final class Scripts {
     }
 
     static LuaRun run() {
-        return run(LuaRun.MEMORY_MAX);
+        return run(LuaRun.DEFAULT_MEMORY_BYTES_MAX);
     }
 
     static LuaRun run(long memoryMax) {
@@ -83,7 +83,7 @@ public final class Scripts {
         globals.put(SET_UP, "ARGV", list);
         globals.setReadonly(true);
         var run = new LuaRun(globals, memoryMax);
-        var metatable = StringLibrary.metatable(SET_UP, java.util.Objects.requireNonNull(strings));
+        var metatable = StringLibrary.createMetatable(SET_UP, java.util.Objects.requireNonNull(strings));
         metatable.setReadonly(true);
         run.setStringMetatable(metatable);
         return run;

@@ -20,22 +20,22 @@ public final class BitLibrary {
 
     public static LuaTable open(LuaRun run) {
         return new LibraryTable(run, 12)
-                .add("tobit", unary(a -> a))
-                .add("bnot", unary(a -> ~a))
-                .add("band", folding((a, b) -> a & b))
-                .add("bor", folding((a, b) -> a | b))
-                .add("bxor", folding((a, b) -> a ^ b))
-                .add("lshift", shift((a, n) -> a << n))
-                .add("rshift", shift((a, n) -> a >>> n))
-                .add("arshift", shift((a, n) -> a >> n))
-                .add("rol", shift(Integer::rotateLeft))
-                .add("ror", shift(Integer::rotateRight))
-                .add("bswap", unary(Integer::reverseBytes))
+                .add("tobit", unaryFunction(a -> a))
+                .add("bnot", unaryFunction(a -> ~a))
+                .add("band", foldingFunction((a, b) -> a & b))
+                .add("bor", foldingFunction((a, b) -> a | b))
+                .add("bxor", foldingFunction((a, b) -> a ^ b))
+                .add("lshift", shiftFunction((a, n) -> a << n))
+                .add("rshift", shiftFunction((a, n) -> a >>> n))
+                .add("arshift", shiftFunction((a, n) -> a >> n))
+                .add("rol", shiftFunction(Integer::rotateLeft))
+                .add("ror", shiftFunction(Integer::rotateRight))
+                .add("bswap", unaryFunction(Integer::reverseBytes))
                 .add("tohex", BitLibrary::tohex)
                 .table();
     }
 
-    private static int bits(HostCall call, int number) {
+    private static int int32Argument(HostCall call, int number) {
         var value = LuaNumbers.asNumber(call.at(number));
         if (value == null) {
             throw call.typeError(number, "number");
@@ -43,36 +43,36 @@ public final class BitLibrary {
         return (int) Double.doubleToRawLongBits(value + INTEGER_BIAS);
     }
 
-    private static HostFunction.Body unary(IntUnaryOperator operator) {
-        return call -> call.push((double) operator.applyAsInt(bits(call, 1)));
+    private static HostFunction.Body unaryFunction(IntUnaryOperator operator) {
+        return call -> call.push((double) operator.applyAsInt(int32Argument(call, 1)));
     }
 
-    private static HostFunction.Body folding(IntBinaryOperator operator) {
+    private static HostFunction.Body foldingFunction(IntBinaryOperator operator) {
         return call -> {
-            int result = bits(call, 1);
+            int result = int32Argument(call, 1);
             for (int i = call.count(); i > 1; i--) {
-                result = operator.applyAsInt(result, bits(call, i));
+                result = operator.applyAsInt(result, int32Argument(call, i));
             }
             call.push((double) result);
         };
     }
 
-    private static HostFunction.Body shift(IntBinaryOperator operator) {
+    private static HostFunction.Body shiftFunction(IntBinaryOperator operator) {
         return call -> {
-            int value = bits(call, 1);
-            call.push((double) operator.applyAsInt(value, bits(call, 2) & 31));
+            int value = int32Argument(call, 1);
+            call.push((double) operator.applyAsInt(value, int32Argument(call, 2) & 31));
         };
     }
 
     private static void tohex(HostCall call) {
-        int value = bits(call, 1);
-        int requestedDigits = call.isAbsent(2) ? HEX_DIGITS : bits(call, 2);
+        int value = int32Argument(call, 1);
+        int requestedDigits = call.isAbsent(2) ? HEX_DIGITS : int32Argument(call, 2);
         int count = (int) Math.min(Math.abs((long) requestedDigits), HEX_DIGITS);
         String digits = requestedDigits < 0 ? "0123456789ABCDEF" : "0123456789abcdef";
         byte[] text = new byte[count];
         for (int i = 0; i < count; i++) {
             text[i] = (byte) digits.charAt((value >>> (4 * (count - 1 - i))) & 0xf);
         }
-        call.push(text.length == 0 ? LuaString.EMPTY : call.run().string(text));
+        call.push(text.length == 0 ? LuaString.EMPTY : call.run().newString(text));
     }
 }

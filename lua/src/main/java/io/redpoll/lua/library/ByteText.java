@@ -7,7 +7,7 @@ import java.util.Arrays;
 
 /// Builds a string within one host function. Its memory is charged to the run before it is allocated.
 final class ByteText {
-    private static final int FIRST_CAPACITY = 64;
+    private static final int INITIAL_CAPACITY = 64;
     private static final int CAPACITY_MAX = Integer.MAX_VALUE - 16;
 
     private final LuaRun run;
@@ -15,7 +15,7 @@ final class ByteText {
     private int size;
 
     ByteText(LuaRun run) {
-        this(run, FIRST_CAPACITY);
+        this(run, INITIAL_CAPACITY);
     }
 
     /// @param capacity the expected number of bytes
@@ -34,7 +34,7 @@ final class ByteText {
 
     ByteText add(int value) {
         if (size == bytes.length) {
-            makeRoom(1);
+            ensureRoom(1);
         }
         bytes[size++] = (byte) value;
         return this;
@@ -42,7 +42,7 @@ final class ByteText {
 
     ByteText add(byte[] source, int from, int to) {
         int count = to - from;
-        makeRoom(count);
+        ensureRoom(count);
         System.arraycopy(source, from, bytes, size, count);
         size += count;
         return this;
@@ -56,7 +56,7 @@ final class ByteText {
     @SuppressWarnings("deprecation") // the only way without another copy
     ByteText add(String text) {
         int count = text.length();
-        makeRoom(count);
+        ensureRoom(count);
         text.getBytes(0, count, bytes, size);
         size += count;
         return this;
@@ -64,7 +64,7 @@ final class ByteText {
 
     ByteText fill(int value, int count) {
         if (count > 0) {
-            makeRoom(count);
+            ensureRoom(count);
             Arrays.fill(bytes, size, size + count, (byte) value);
             size += count;
         }
@@ -73,7 +73,7 @@ final class ByteText {
 
     /// Adds the lowest bytes of a number, in little-endian or big-endian order.
     ByteText addInteger(long value, int count, boolean isBigEndian) {
-        makeRoom(count);
+        ensureRoom(count);
         for (int i = 0; i < count; i++) {
             int shift = 8 * (isBigEndian ? count - 1 - i : i);
             bytes[size++] = (byte) (shift < Long.SIZE ? value >>> shift : 0);
@@ -81,13 +81,13 @@ final class ByteText {
         return this;
     }
 
-    private void makeRoom(int count) {
+    private void ensureRoom(int count) {
         long needed = (long) size + count;
         if (needed > bytes.length) {
             run.checkpoint();
             long capacity = Math.max(needed, Math.min(2L * bytes.length, CAPACITY_MAX));
             run.charge(capacity);
-            run.hold(capacity - bytes.length);
+            run.holdBytes(capacity - bytes.length);
             bytes = Arrays.copyOf(bytes, checkedCapacity(capacity));
         }
     }
@@ -99,7 +99,7 @@ final class ByteText {
         }
         boolean isFull = size == bytes.length;
         run.chargeString(isFull ? 0 : size);
-        run.hold(-bytes.length);
+        run.holdBytes(-bytes.length);
         return isFull ? LuaString.wrap(bytes) : LuaString.copyOf(bytes, 0, size);
     }
 }

@@ -9,12 +9,12 @@ final class FormatDirective {
     private static final int DEFAULT_PRECISION = 6;
 
     private final byte[] format;
-    private int at;
+    private int position;
     private boolean isLeftAligned;
-    private boolean hasPlus;
-    private boolean hasSpace;
-    private boolean isAlternate;
-    private boolean hasZeros;
+    private boolean hasPlusFlag;
+    private boolean hasSpaceFlag;
+    private boolean isAlternateForm;
+    private boolean isZeroPadded;
     private int width;
     /// -1 if there is none.
     private int precision = -1;
@@ -32,38 +32,38 @@ final class FormatDirective {
     /// @param from the index after the percent sign
     FormatDirective(byte[] format, int from) throws Malformed {
         this.format = format;
-        this.at = from;
-        while (skipFlag()) {}
-        if (at - from > FLAGS_MAX) {
+        this.position = from;
+        while (tryParseFlag()) {}
+        if (position - from > FLAGS_MAX) {
             throw new Malformed("invalid format (repeated flags)");
         }
-        width = number();
+        width = parseTwoDigits();
         if (peek() == '.') {
-            at++;
-            precision = number();
+            position++;
+            precision = parseTwoDigits();
         }
         if (isDigit()) {
             throw new Malformed("invalid format (width or precision too long)");
         }
     }
 
-    private boolean skipFlag() {
+    private boolean tryParseFlag() {
         switch (peek()) {
             case '-' -> isLeftAligned = true;
-            case '+' -> hasPlus = true;
-            case ' ' -> hasSpace = true;
-            case '#' -> isAlternate = true;
-            case '0' -> hasZeros = true;
+            case '+' -> hasPlusFlag = true;
+            case ' ' -> hasSpaceFlag = true;
+            case '#' -> isAlternateForm = true;
+            case '0' -> isZeroPadded = true;
             default -> {
                 return false;
             }
         }
-        at++;
+        position++;
         return true;
     }
 
     private int peek() {
-        return at < format.length ? format[at] : 0;
+        return position < format.length ? format[position] : 0;
     }
 
     private boolean isDigit() {
@@ -71,23 +71,23 @@ final class FormatDirective {
     }
 
     /// Parses a number of at most two digits.
-    private int number() {
+    private int parseTwoDigits() {
         int value = 0;
         for (int i = 0; i < 2 && isDigit(); i++) {
             value = 10 * value + peek() - '0';
-            at++;
+            position++;
         }
         return value;
     }
 
     /// The letter of the directive, 0 if the format ends before it.
-    int letter() {
+    int conversionLetter() {
         return peek() & 0xff;
     }
 
     /// The index after the letter.
     int end() {
-        return at + 1;
+        return position + 1;
     }
 
     boolean hasPrecision() {
@@ -95,7 +95,7 @@ final class FormatDirective {
     }
 
     /// Formats `%c`. A zero byte ends the text, as in any C string.
-    void character(ByteText out, int value) {
+    void writeCharacter(ByteText out, int value) {
         int padding = Math.max(width - 1, 0);
         if (!isLeftAligned) {
             out.fill(' ', padding);
@@ -109,7 +109,7 @@ final class FormatDirective {
     }
 
     /// Formats `%s`, up to the first zero byte.
-    void string(ByteText out, byte[] value) {
+    void writeString(ByteText out, byte[] value) {
         int limit = hasPrecision() ? Math.min(precision, value.length) : value.length;
         int length = 0;
         while (length < limit && value[length] != 0) {
@@ -126,45 +126,45 @@ final class FormatDirective {
     }
 
     /// Formats `%d`.
-    void signed(ByteText out, long value) {
+    void writeSigned(ByteText out, long value) {
         String digits = Long.toString(value);
-        integer(out, sign(value < 0), value < 0 ? digits.substring(1) : digits);
+        writePaddedInteger(out, signPrefix(value < 0), value < 0 ? digits.substring(1) : digits);
     }
 
     /// Formats `%o %u %x %X`.
-    void unsigned(ByteText out, long value) {
-        int radix = switch (letter()) {
+    void writeUnsigned(ByteText out, long value) {
+        int radix = switch (conversionLetter()) {
             case 'o' -> 8;
             case 'u' -> 10;
             default -> 16;
         };
         String digits = Long.toUnsignedString(value, radix);
         String prefix = "";
-        if (letter() == 'X') {
+        if (conversionLetter() == 'X') {
             digits = digits.toUpperCase(java.util.Locale.ROOT);
         }
-        if (isAlternate && value != 0) {
-            switch (letter()) {
+        if (isAlternateForm && value != 0) {
+            switch (conversionLetter()) {
                 case 'x' -> prefix = "0x";
                 case 'X' -> prefix = "0X";
                 case 'o' -> digits = "0".repeat(digits.length() >= precision ? 1 : 0) + digits;
                 default -> {}
             }
         }
-        if (precision == 0 && value == 0 && isAlternate && radix == 8) {
+        if (precision == 0 && value == 0 && isAlternateForm && radix == 8) {
             precision = 1;
         }
-        integer(out, prefix, digits);
+        writePaddedInteger(out, prefix, digits);
     }
 
-    private String sign(boolean isNegative) {
-        return isNegative ? "-" : hasPlus ? "+" : hasSpace ? " " : "";
+    private String signPrefix(boolean isNegative) {
+        return isNegative ? "-" : hasPlusFlag ? "+" : hasSpaceFlag ? " " : "";
     }
 
-    private void integer(ByteText out, String prefix, String digits) {
+    private void writePaddedInteger(ByteText out, String prefix, String digits) {
         String shown = precision == 0 && digits.equals("0") ? "" : digits;
         int zeros = Math.max(precision - shown.length(), 0);
-        if (hasZeros && !isLeftAligned && !hasPrecision()) {
+        if (isZeroPadded && !isLeftAligned && !hasPrecision()) {
             zeros = width - prefix.length() - shown.length();
         }
         int padding = width - prefix.length() - Math.max(zeros, 0) - shown.length();
@@ -178,62 +178,63 @@ final class FormatDirective {
     }
 
     /// Formats `%e %E %f %g %G`.
-    void number(ByteText out, double value) {
-        String sign = sign(LuaNumbers.isNegative(value));
+    void writeFloat(ByteText out, double value) {
+        String sign = signPrefix(LuaNumbers.isNegative(value));
         boolean isFinite = Double.isFinite(value);
-        String digits = isFinite ? digits(Math.abs(value)) : Double.isNaN(value) ? "nan" : "inf";
-        if (letter() == 'E' || letter() == 'G') {
+        String digits = isFinite ? formatMagnitude(Math.abs(value)) : Double.isNaN(value) ? "nan" : "inf";
+        if (conversionLetter() == 'E' || conversionLetter() == 'G') {
             digits = digits.toUpperCase(java.util.Locale.ROOT);
         }
         int padding = width - sign.length() - digits.length();
         if (isLeftAligned) {
             out.add(sign).add(digits).fill(' ', padding);
-        } else if (hasZeros && isFinite) {
+        } else if (isZeroPadded && isFinite) {
             out.add(sign).fill('0', padding).add(digits);
         } else {
             out.fill(' ', padding).add(sign).add(digits);
         }
     }
 
-    private String digits(double magnitude) {
+    private String formatMagnitude(double magnitude) {
         int places = hasPrecision() ? precision : DEFAULT_PRECISION;
-        return switch (letter()) {
-            case 'f' -> plain(DecimalDigits.places(magnitude, places), places);
-            case 'e', 'E' -> scientific(DecimalDigits.significant(magnitude, places + 1), places);
-            default -> general(magnitude, Math.max(places, 1));
+        return switch (conversionLetter()) {
+            case 'f' -> formatPlain(DecimalDigits.roundToPlaces(magnitude, places), places);
+            case 'e', 'E' -> formatScientific(DecimalDigits.roundToSignificant(magnitude, places + 1), places);
+            default -> formatGeneral(magnitude, Math.max(places, 1));
         };
     }
 
-    private String general(double magnitude, int digitCount) {
-        var digits = DecimalDigits.significant(magnitude, digitCount);
-        int exponent = digits.point() - 1;
+    private String formatGeneral(double magnitude, int digitCount) {
+        var digits = DecimalDigits.roundToSignificant(magnitude, digitCount);
+        int exponent = digits.pointPosition() - 1;
         if (exponent >= -4 && exponent < digitCount) {
             int places = digitCount - 1 - exponent;
-            return plain(digits, isAlternate ? places : Math.clamp(digits.count() - digits.point(), 0, places));
+            return formatPlain(
+                    digits, isAlternateForm ? places : Math.clamp(digits.count() - digits.pointPosition(), 0, places));
         }
         // As in glibc: if only rounding makes the number too large for fixed-point notation, it is written with a point
         // but without decimal places.
         boolean roundsUpToPowerOfTen = exponent == digitCount && magnitude < StrictMath.pow(10, digitCount);
-        return scientific(
-                digits, isAlternate && !roundsUpToPowerOfTen ? digitCount - 1 : Math.max(digits.count() - 1, 0));
+        return formatScientific(
+                digits, isAlternateForm && !roundsUpToPowerOfTen ? digitCount - 1 : Math.max(digits.count() - 1, 0));
     }
 
-    private String plain(DecimalDigits digits, int places) {
+    private String formatPlain(DecimalDigits digits, int places) {
         var text = new StringBuilder();
-        if (digits.point() <= 0) {
+        if (digits.pointPosition() <= 0) {
             text.append('0');
         }
-        for (int i = 0; i < digits.point(); i++) {
-            text.append((char) digits.at(i));
+        for (int i = 0; i < digits.pointPosition(); i++) {
+            text.append((char) digits.digitAt(i));
         }
-        appendPlaces(text, digits, digits.point(), places);
+        appendDecimalPlaces(text, digits, digits.pointPosition(), places);
         return text.toString();
     }
 
-    private String scientific(DecimalDigits digits, int places) {
-        var text = new StringBuilder().append((char) digits.at(0));
-        appendPlaces(text, digits, 1, places);
-        int exponent = digits.point() - 1;
+    private String formatScientific(DecimalDigits digits, int places) {
+        var text = new StringBuilder().append((char) digits.digitAt(0));
+        appendDecimalPlaces(text, digits, 1, places);
+        int exponent = digits.pointPosition() - 1;
         text.append(exponent < 0 ? "e-" : "e+");
         if (Math.abs(exponent) < 10) {
             text.append('0');
@@ -241,12 +242,12 @@ final class FormatDirective {
         return text.append(Math.abs(exponent)).toString();
     }
 
-    private void appendPlaces(StringBuilder text, DecimalDigits digits, int from, int places) {
-        if (places > 0 || isAlternate) {
+    private void appendDecimalPlaces(StringBuilder text, DecimalDigits digits, int from, int places) {
+        if (places > 0 || isAlternateForm) {
             text.append('.');
         }
         for (int i = from; i < from + places; i++) {
-            text.append((char) digits.at(i));
+            text.append((char) digits.digitAt(i));
         }
     }
 }

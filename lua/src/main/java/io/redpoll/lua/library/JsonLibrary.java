@@ -18,10 +18,10 @@ public final class JsonLibrary {
     }
 
     /// The settings that a running script has changed.
-    private record Change(JsonLibrary library, JsonSettings changed) implements Runnable {
+    private record Change(JsonLibrary library, JsonSettings changedSettings) implements Runnable {
         @Override
         public void run() {
-            library.settings = changed;
+            library.settings = changedSettings;
         }
     }
 
@@ -34,45 +34,45 @@ public final class JsonLibrary {
         return new LibraryTable(run, 0)
                 .add("encode", this::encode)
                 .add("decode", this::decode)
-                .add("encode_sparse_array", call -> settingsToChange(call).sparseArray(call))
-                .add("encode_max_depth", call -> settingsToChange(call).encodeDepth(call))
-                .add("decode_max_depth", call -> settingsToChange(call).decodeDepth(call))
-                .add("encode_number_precision", call -> settingsToChange(call).precision(call))
-                .add("encode_keep_buffer", call -> settingsToChange(call).keepBuffer(call))
-                .add("encode_invalid_numbers", call -> settingsToChange(call).encodesInvalid(call))
-                .add("decode_invalid_numbers", call -> settingsToChange(call).decodesInvalid(call))
+                .add("encode_sparse_array", call -> settingsToChange(call).configureSparseArrays(call))
+                .add("encode_max_depth", call -> settingsToChange(call).configureEncodeDepth(call))
+                .add("decode_max_depth", call -> settingsToChange(call).configureDecodeDepth(call))
+                .add("encode_number_precision", call -> settingsToChange(call).configurePrecision(call))
+                .add("encode_keep_buffer", call -> settingsToChange(call).configureKeepBuffer(call))
+                .add("encode_invalid_numbers", call -> settingsToChange(call).configureEncodeInvalid(call))
+                .add("decode_invalid_numbers", call -> settingsToChange(call).configureDecodeInvalid(call))
                 .add("new", call -> call.push(new JsonLibrary(false).table(call.run())))
                 .add("null", LuaNull.VALUE)
-                .add("_NAME", run.string("cjson"))
-                .add("_VERSION", run.string("2.1.0"))
+                .add("_NAME", run.newString("cjson"))
+                .add("_VERSION", run.newString("2.1.0"))
                 .table();
     }
 
-    private JsonSettings current(HostCall call) {
-        return isShared && call.run().pendingChange() instanceof Change own ? own.changed : settings;
+    private JsonSettings currentSettings(HostCall call) {
+        return isShared && call.run().pendingSharedChange() instanceof Change own ? own.changedSettings : settings;
     }
 
     /// The settings for a function that changes them if it has arguments.
     private JsonSettings settingsToChange(HostCall call) {
-        if (isShared && call.count() > 0 && call.run().pendingChange() == null) {
-            call.run().setPendingChange(new Change(this, settings.copy()));
+        if (isShared && call.count() > 0 && call.run().pendingSharedChange() == null) {
+            call.run().setPendingSharedChange(new Change(this, settings.copy()));
         }
-        return current(call);
+        return currentSettings(call);
     }
 
-    private static void checkSingle(HostCall call) {
+    private static void checkOneArgument(HostCall call) {
         if (call.count() != 1) {
             throw call.argumentError(1, "expected 1 argument");
         }
     }
 
     private void encode(HostCall call) {
-        checkSingle(call);
-        call.push(new JsonWriter(call, current(call)).write(call.at(1)));
+        checkOneArgument(call);
+        call.push(new JsonWriter(call, currentSettings(call)).write(call.at(1)));
     }
 
     private void decode(HostCall call) {
-        checkSingle(call);
-        new JsonReader(call, current(call), call.string(1).bytes()).read();
+        checkOneArgument(call);
+        new JsonReader(call, currentSettings(call), call.string(1).bytes()).read();
     }
 }

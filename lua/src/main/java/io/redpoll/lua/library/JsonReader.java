@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
 /// Reads a value from JSON. Nested values are kept in a list, not on Java's stack. The nesting limit is that of the
 /// reference implementation's stack.
 final class JsonReader {
-    private static final int STACK_MAX = 8000;
+    private static final int STACK_SLOTS_MAX = 8000;
 
     /// An object or array that is being read.
     private static final class Container {
         final LuaTable table;
         final boolean isObject;
         int index = 1;
-        boolean hasStarted;
+        boolean hasElements;
 
         @Nullable
         Object key;
@@ -28,7 +28,7 @@ final class JsonReader {
         }
 
         /// How many stack slots the reference implementation uses for this container while a nested value is read.
-        int slots() {
+        int stackSlots() {
             return isObject ? 2 : 1;
         }
     }
@@ -37,7 +37,7 @@ final class JsonReader {
     private final JsonSettings settings;
     private final JsonTokens tokens;
     private final ArrayDeque<Container> containers = new ArrayDeque<>();
-    private int slots = 1;
+    private int usedStackSlots = 1;
 
     JsonReader(HostCall call, JsonSettings settings, byte[] json) {
         this.call = call;
@@ -58,7 +58,7 @@ final class JsonReader {
         }
         tokens.next();
         if (tokens.type() != JsonTokens.Type.END) {
-            throw expected("the end");
+            throw unexpectedTokenError("the end");
         }
     }
 
@@ -67,16 +67,16 @@ final class JsonReader {
         tokens.next();
         boolean isObject = container.isObject;
         if (tokens.type() == (isObject ? JsonTokens.Type.OBJECT_END : JsonTokens.Type.ARRAY_END)) {
-            slots -= containers.pop().slots();
+            usedStackSlots -= containers.pop().stackSlots();
             return;
         }
-        if (container.hasStarted) {
+        if (container.hasElements) {
             if (tokens.type() != JsonTokens.Type.COMMA) {
-                throw expected(isObject ? "comma or object end" : "comma or array end");
+                throw unexpectedTokenError(isObject ? "comma or object end" : "comma or array end");
             }
             tokens.next();
         }
-        container.hasStarted = true;
+        container.hasElements = true;
         readElement(container);
     }
 
@@ -84,12 +84,12 @@ final class JsonReader {
     private void readElement(Container container) {
         if (container.isObject) {
             if (tokens.type() != JsonTokens.Type.STRING) {
-                throw expected("object key string");
+                throw unexpectedTokenError("object key string");
             }
             container.key = tokens.value();
             tokens.next();
             if (tokens.type() != JsonTokens.Type.COLON) {
-                throw expected("colon");
+                throw unexpectedTokenError("colon");
             }
             tokens.next();
         }
@@ -102,20 +102,20 @@ final class JsonReader {
             case NULL -> addValue(LuaNull.VALUE);
             case OBJECT_BEGIN -> begin(true);
             case ARRAY_BEGIN -> begin(false);
-            default -> throw expected("value");
+            default -> throw unexpectedTokenError("value");
         }
     }
 
     private void begin(boolean isObject) {
         int depth = containers.size() + 1;
         int needed = isObject ? 3 : 2;
-        if (depth > settings.decodeDepth() || slots + needed > STACK_MAX) {
+        if (depth > settings.decodeDepthMax() || usedStackSlots + needed > STACK_SLOTS_MAX) {
             throw call.error("Found too many nested data structures (" + depth + ") at character " + tokens.position());
         }
         var container = new Container(new LuaTable(call.run(), 0, 0), isObject);
         addValue(container.table);
         containers.push(container);
-        slots += container.slots();
+        usedStackSlots += container.stackSlots();
     }
 
     /// Adds a value to the current container, or makes it the result. A table is added before it is filled, so that its
@@ -131,8 +131,8 @@ final class JsonReader {
         }
     }
 
-    private LuaError expected(String what) {
-        return call.error(
-                "Expected " + what + " but found " + tokens.description() + " at character " + (tokens.index() + 1));
+    private LuaError unexpectedTokenError(String expected) {
+        return call.error("Expected " + expected + " but found " + tokens.description() + " at character "
+                + (tokens.index() + 1));
     }
 }

@@ -8,107 +8,107 @@ final class JsonSettings {
     private static final String[] OFF_ON_NULL = {"off", "on", "null"};
     static final int INVALID_AS_NULL = 2;
 
-    private int convertsSparse;
+    private int convertsSparseArrays;
     private int sparseRatio = 2;
-    private int sparseSafe = 10;
-    private int encodeDepth = 1000;
-    private int decodeDepth = 1000;
-    private int encodesInvalid;
-    private int decodesInvalid = 1;
+    private int sparseSafeIndexMax = 10;
+    private int encodeDepthMax = 1000;
+    private int decodeDepthMax = 1000;
+    private int invalidNumberEncoding;
+    private int decodesInvalidNumbers = 1;
     private int keepsBuffer = 1;
-    private int precision = 14;
+    private int numberPrecision = 14;
 
     JsonSettings copy() {
         var copy = new JsonSettings();
-        copy.convertsSparse = convertsSparse;
+        copy.convertsSparseArrays = convertsSparseArrays;
         copy.sparseRatio = sparseRatio;
-        copy.sparseSafe = sparseSafe;
-        copy.encodeDepth = encodeDepth;
-        copy.decodeDepth = decodeDepth;
-        copy.encodesInvalid = encodesInvalid;
-        copy.decodesInvalid = decodesInvalid;
+        copy.sparseSafeIndexMax = sparseSafeIndexMax;
+        copy.encodeDepthMax = encodeDepthMax;
+        copy.decodeDepthMax = decodeDepthMax;
+        copy.invalidNumberEncoding = invalidNumberEncoding;
+        copy.decodesInvalidNumbers = decodesInvalidNumbers;
         copy.keepsBuffer = keepsBuffer;
-        copy.precision = precision;
+        copy.numberPrecision = numberPrecision;
         return copy;
     }
 
-    boolean convertsSparse() {
-        return convertsSparse != 0;
+    boolean convertsSparseArrays() {
+        return convertsSparseArrays != 0;
     }
 
     /// Whether an array with `items` elements and the highest index `indexMax` has too many holes. The
     /// multiplication overflows as in C.
     boolean isTooSparse(int indexMax, int items) {
-        return sparseRatio > 0 && indexMax > items * sparseRatio && indexMax > sparseSafe;
+        return sparseRatio > 0 && indexMax > items * sparseRatio && indexMax > sparseSafeIndexMax;
     }
 
-    int encodeDepth() {
-        return encodeDepth;
+    int encodeDepthMax() {
+        return encodeDepthMax;
     }
 
-    int decodeDepth() {
-        return decodeDepth;
+    int decodeDepthMax() {
+        return decodeDepthMax;
     }
 
     /// 0: infinity and NaN are errors, 1: they are written, [#INVALID_AS_NULL]: they become null.
-    int encodesInvalid() {
-        return encodesInvalid;
+    int invalidNumberEncoding() {
+        return invalidNumberEncoding;
     }
 
-    boolean decodesInvalid() {
-        return decodesInvalid != 0;
+    boolean decodesInvalidNumbers() {
+        return decodesInvalidNumbers != 0;
     }
 
-    int precision() {
-        return precision;
+    int numberPrecision() {
+        return numberPrecision;
     }
 
-    void sparseArray(HostCall call) {
-        checkCount(call, 3);
-        convertsSparse = choice(call, 1, convertsSparse, OFF_ON);
-        sparseRatio = integer(call, 2, sparseRatio, 0, Integer.MAX_VALUE);
-        sparseSafe = integer(call, 3, sparseSafe, 0, Integer.MAX_VALUE);
+    void configureSparseArrays(HostCall call) {
+        checkArgumentCount(call, 3);
+        convertsSparseArrays = readChoiceSetting(call, 1, convertsSparseArrays, OFF_ON);
+        sparseRatio = readIntegerSetting(call, 2, sparseRatio, 0, Integer.MAX_VALUE);
+        sparseSafeIndexMax = readIntegerSetting(call, 3, sparseSafeIndexMax, 0, Integer.MAX_VALUE);
     }
 
-    void encodeDepth(HostCall call) {
-        checkCount(call, 1);
-        encodeDepth = integer(call, 1, encodeDepth, 1, Integer.MAX_VALUE);
+    void configureEncodeDepth(HostCall call) {
+        checkArgumentCount(call, 1);
+        encodeDepthMax = readIntegerSetting(call, 1, encodeDepthMax, 1, Integer.MAX_VALUE);
     }
 
-    void decodeDepth(HostCall call) {
-        checkCount(call, 1);
-        decodeDepth = integer(call, 1, decodeDepth, 1, Integer.MAX_VALUE);
+    void configureDecodeDepth(HostCall call) {
+        checkArgumentCount(call, 1);
+        decodeDepthMax = readIntegerSetting(call, 1, decodeDepthMax, 1, Integer.MAX_VALUE);
     }
 
-    void precision(HostCall call) {
-        checkCount(call, 1);
-        precision = integer(call, 1, precision, 1, 14);
+    void configurePrecision(HostCall call) {
+        checkArgumentCount(call, 1);
+        numberPrecision = readIntegerSetting(call, 1, numberPrecision, 1, 14);
     }
 
     /// Stores the setting, which has no visible effect.
-    void keepBuffer(HostCall call) {
-        checkCount(call, 1);
-        keepsBuffer = choice(call, 1, keepsBuffer, OFF_ON);
+    void configureKeepBuffer(HostCall call) {
+        checkArgumentCount(call, 1);
+        keepsBuffer = readChoiceSetting(call, 1, keepsBuffer, OFF_ON);
     }
 
-    void encodesInvalid(HostCall call) {
-        checkCount(call, 1);
-        encodesInvalid = choice(call, 1, encodesInvalid, OFF_ON_NULL);
+    void configureEncodeInvalid(HostCall call) {
+        checkArgumentCount(call, 1);
+        invalidNumberEncoding = readChoiceSetting(call, 1, invalidNumberEncoding, OFF_ON_NULL);
     }
 
-    void decodesInvalid(HostCall call) {
-        checkCount(call, 1);
-        decodesInvalid = choice(call, 1, decodesInvalid, OFF_ON);
+    void configureDecodeInvalid(HostCall call) {
+        checkArgumentCount(call, 1);
+        decodesInvalidNumbers = readChoiceSetting(call, 1, decodesInvalidNumbers, OFF_ON);
     }
 
-    private static void checkCount(HostCall call, int max) {
+    private static void checkArgumentCount(HostCall call, int max) {
         if (call.count() > max) {
             throw call.argumentError(max + 1, "found too many arguments");
         }
     }
 
     /// Returns and pushes the new value, or the old one if there is no argument.
-    private static int integer(HostCall call, int argument, int old, int min, int max) {
+    private static int readIntegerSetting(HostCall call, int argument, int old, int min, int max) {
         int value = old;
         if (call.at(argument) != null) {
             value = call.int32(argument);
@@ -120,27 +120,27 @@ final class JsonSettings {
         return value;
     }
 
-    private static int choice(HostCall call, int argument, int old, String[] names) {
+    private static int readChoiceSetting(HostCall call, int argument, int old, String[] names) {
         int value = old;
         var option = call.at(argument);
         if (option instanceof Boolean flag) {
             value = flag ? 1 : 0;
         } else if (option != null) {
-            value = indexOf(call, argument, names);
+            value = indexOfOption(call, argument, names);
         }
         if (value < 2) {
             call.push(value == 1);
         } else {
-            call.push(call.run().string(names[value]));
+            call.push(call.run().newString(names[value]));
         }
         return value;
     }
 
-    private static int indexOf(HostCall call, int argument, String[] names) {
+    private static int indexOfOption(HostCall call, int argument, String[] names) {
         byte[] option = call.string(argument).bytes();
         call.run().charge(4L * option.length); // the copies for the error
-        String text =
-                new String(option, 0, LuaPattern.lengthOfText(option), java.nio.charset.StandardCharsets.ISO_8859_1);
+        String text = new String(
+                option, 0, LuaPattern.lengthUntilZeroByte(option), java.nio.charset.StandardCharsets.ISO_8859_1);
         for (int i = 0; i < names.length; i++) {
             if (names[i].equals(text)) {
                 return i;

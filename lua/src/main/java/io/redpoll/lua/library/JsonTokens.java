@@ -33,9 +33,9 @@ final class JsonTokens {
     private final JsonSettings settings;
     private final byte[] json;
     /// A buffer for strings with escapes, as long as the text.
-    private byte[] decoded = new byte[0];
-    private int decodedLength;
-    private int at;
+    private byte[] unescapedBytes = new byte[0];
+    private int unescapedLength;
+    private int position;
     private int index;
     private Type type = Type.END;
     private @Nullable Object value;
@@ -64,7 +64,7 @@ final class JsonTokens {
 
     /// The index after the token.
     int position() {
-        return at;
+        return position;
     }
 
     String description() {
@@ -72,55 +72,55 @@ final class JsonTokens {
     }
 
     private int peek(int ahead) {
-        return at + ahead < json.length ? json[at + ahead] & 0xff : 0;
+        return position + ahead < json.length ? json[position + ahead] & 0xff : 0;
     }
 
     void next() {
         while (peek(0) == ' ' || peek(0) == '\t' || peek(0) == '\n' || peek(0) == '\r') {
-            at++;
+            position++;
         }
-        index = at;
+        index = position;
         switch (peek(0)) {
-            case '{' -> single(Type.OBJECT_BEGIN);
-            case '}' -> single(Type.OBJECT_END);
-            case '[' -> single(Type.ARRAY_BEGIN);
-            case ']' -> single(Type.ARRAY_END);
-            case ':' -> single(Type.COLON);
-            case ',' -> single(Type.COMMA);
+            case '{' -> readPunctuation(Type.OBJECT_BEGIN);
+            case '}' -> readPunctuation(Type.OBJECT_END);
+            case '[' -> readPunctuation(Type.ARRAY_BEGIN);
+            case ']' -> readPunctuation(Type.ARRAY_END);
+            case ':' -> readPunctuation(Type.COLON);
+            case ',' -> readPunctuation(Type.COMMA);
             case 0 -> type = Type.END;
-            case '"' -> string();
+            case '"' -> readString();
             case '-', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9' -> {
-                if (!settings.decodesInvalid() && isInvalidNumber()) {
+                if (!settings.decodesInvalidNumbers() && isInvalidNumber()) {
                     error("invalid number");
                 } else {
-                    number();
+                    readNumber();
                 }
             }
-            case 'f', 'i', 'I', 'n', 'N', 't', '+' -> word();
+            case 'f', 'i', 'I', 'n', 'N', 't', '+' -> readWord();
             default -> error("invalid token");
         }
     }
 
-    private void single(Type found) {
+    private void readPunctuation(Type found) {
         type = found;
-        at++;
+        position++;
     }
 
     private void error(String message) {
         type = Type.ERROR;
-        index = at;
+        index = position;
         errorText = message;
     }
 
-    private void word() {
+    private void readWord() {
         if (isWord("true", 4)) {
-            constant(Type.BOOLEAN, true, 4);
+            readConstant(Type.BOOLEAN, true, 4);
         } else if (isWord("false", 5)) {
-            constant(Type.BOOLEAN, false, 5);
+            readConstant(Type.BOOLEAN, false, 5);
         } else if (isWord("null", 4)) {
-            constant(Type.NULL, null, 4);
-        } else if (settings.decodesInvalid() && isInvalidNumber()) {
-            number();
+            readConstant(Type.NULL, null, 4);
+        } else if (settings.decodesInvalidNumbers() && isInvalidNumber()) {
+            readNumber();
         } else {
             error("invalid token");
         }
@@ -135,10 +135,10 @@ final class JsonTokens {
         return true;
     }
 
-    private void constant(Type found, @Nullable Object constantValue, int length) {
+    private void readConstant(Type found, @Nullable Object constantValue, int length) {
         type = found;
         value = constantValue;
-        at += length;
+        position += length;
     }
 
     /// Whether it is a number that C can parse but JSON does not allow.
@@ -164,27 +164,27 @@ final class JsonTokens {
         return true;
     }
 
-    private void number() {
-        var number = new NumberScan(json, at, json.length);
+    private void readNumber() {
+        var number = new NumberScan(json, position, json.length);
         if (number.isFound()) {
             type = Type.NUMBER;
             value = number.value();
-            at = number.end();
+            position = number.end();
         } else {
             error("invalid number");
         }
     }
 
-    private void string() {
-        at++;
-        int from = at;
-        while (at < json.length && json[at] != '"' && json[at] != '\\' && json[at] != 0) {
-            at++;
+    private void readString() {
+        position++;
+        int from = position;
+        while (position < json.length && json[position] != '"' && json[position] != '\\' && json[position] != 0) {
+            position++;
         }
         if (peek(0) == '"') {
-            finishString(json, from, at);
+            finishString(json, from, position);
         } else {
-            stringWithEscapes(from);
+            readStringWithEscapes(from);
         }
     }
 
@@ -192,36 +192,36 @@ final class JsonTokens {
         run.chargeString(to - from);
         type = Type.STRING;
         value = LuaString.copyOf(bytes, from, to);
-        at++;
+        position++;
     }
 
     /// Reads the rest of a string, from the first escape on.
-    private void stringWithEscapes(int from) {
-        if (decoded.length == 0) {
+    private void readStringWithEscapes(int from) {
+        if (unescapedBytes.length == 0) {
             run.chargeAndHold(json.length);
-            decoded = new byte[json.length];
+            unescapedBytes = new byte[json.length];
         }
-        decodedLength = at - from;
-        System.arraycopy(json, from, decoded, 0, decodedLength);
+        unescapedLength = position - from;
+        System.arraycopy(json, from, unescapedBytes, 0, unescapedLength);
         while (peek(0) != '"') {
             if (peek(0) == 0) {
                 error("unexpected end of string");
                 return;
             }
             if (peek(0) != '\\') {
-                append(json[at++]);
-            } else if (!escape()) {
+                append(json[position++]);
+            } else if (!readEscape()) {
                 return;
             }
         }
-        finishString(decoded, 0, decodedLength);
+        finishString(unescapedBytes, 0, unescapedLength);
     }
 
     private void append(int c) {
-        decoded[decodedLength++] = (byte) c;
+        unescapedBytes[unescapedLength++] = (byte) c;
     }
 
-    private boolean escape() {
+    private boolean readEscape() {
         int c = peek(1);
         switch (c) {
             case '"', '\\', '/' -> append(c);
@@ -231,22 +231,22 @@ final class JsonTokens {
             case 'f' -> append('\f');
             case 'r' -> append('\r');
             case 'u' -> {
-                return unicodeEscape();
+                return readUnicodeEscape();
             }
             default -> {
                 error("invalid escape code");
                 return false;
             }
         }
-        at += 2;
+        position += 2;
         return true;
     }
 
-    private boolean unicodeEscape() {
-        int unit = hexadecimal(2);
+    private boolean readUnicodeEscape() {
+        int unit = peekFourHexDigits(2);
         int length = 6;
         if ((unit & 0xf800) == 0xd800) {
-            int low = (unit & 0x400) == 0 && peek(6) == '\\' && peek(7) == 'u' ? hexadecimal(8) : -1;
+            int low = (unit & 0x400) == 0 && peek(6) == '\\' && peek(7) == 'u' ? peekFourHexDigits(8) : -1;
             if (low < 0 || (low & 0xfc00) != 0xdc00) {
                 unit = -1;
             } else {
@@ -259,12 +259,12 @@ final class JsonTokens {
             return false;
         }
         appendUtf8(unit);
-        at += length;
+        position += length;
         return true;
     }
 
     /// Parses four hexadecimal digits that begin `ahead` bytes after the current position; -1 if they are not valid.
-    private int hexadecimal(int ahead) {
+    private int peekFourHexDigits(int ahead) {
         int result = 0;
         for (int i = 0; i < 4; i++) {
             int digit = Character.digit(peek(ahead + i), 16);

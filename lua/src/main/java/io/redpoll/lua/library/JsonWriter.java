@@ -12,30 +12,30 @@ import org.jspecify.annotations.Nullable;
 
 /// Writes a value as JSON. Nested values are kept in a list, not on Java's stack.
 final class JsonWriter {
-    private static final int STACK_MAX = 8000;
-    private static final int STACK_NEEDED = 3;
+    private static final int STACK_SLOTS_MAX = 8000;
+    private static final int STACK_SLOTS_PER_TABLE = 3;
     /// The replacement for each byte of a string, null if the byte stays.
-    private static final @Nullable String[] ESCAPES = escapes();
+    private static final @Nullable String[] ESCAPES = buildEscapes();
 
     /// A table that is being written.
     private static final class Level {
         final LuaTable table;
         /// Number of items in an array; 0 for an object.
-        final int count;
+        final int arrayLength;
         int index;
-        int slot = -1;
+        int tableSlot = -1;
 
-        Level(LuaTable table, int count) {
+        Level(LuaTable table, int arrayLength) {
             this.table = table;
-            this.count = count;
+            this.arrayLength = arrayLength;
         }
 
         boolean isArray() {
-            return count > 0;
+            return arrayLength > 0;
         }
 
         /// How many stack slots the reference implementation uses while it writes an item.
-        int slots() {
+        int stackSlots() {
             return isArray() ? 1 : 2;
         }
     }
@@ -43,8 +43,8 @@ final class JsonWriter {
     private final HostCall call;
     private final JsonSettings settings;
     private final ByteText text;
-    private final ArrayDeque<Level> levels = new ArrayDeque<>();
-    private int slots = 1;
+    private final ArrayDeque<Level> openTables = new ArrayDeque<>();
+    private int usedStackSlots = 1;
 
     JsonWriter(HostCall call, JsonSettings settings) {
         this.call = call;
@@ -52,10 +52,10 @@ final class JsonWriter {
         this.text = new ByteText(call.run());
     }
 
-    private static @Nullable String[] escapes() {
+    private static @Nullable String[] buildEscapes() {
         var escapes = new @Nullable String[256];
         for (int c = 0; c < ' '; c++) {
-            escapes[c] = unicode(c);
+            escapes[c] = unicodeEscape(c);
         }
         escapes['\b'] = "\\b";
         escapes['\t'] = "\\t";
@@ -65,30 +65,30 @@ final class JsonWriter {
         escapes['"'] = "\\\"";
         escapes['/'] = "\\/";
         escapes['\\'] = "\\\\";
-        escapes[0x7f] = unicode(0x7f);
+        escapes[0x7f] = unicodeEscape(0x7f);
         return escapes;
     }
 
-    private static String unicode(int c) {
+    private static String unicodeEscape(int c) {
         return "\\u00" + Character.forDigit(c >> 4, 16) + Character.forDigit(c & 0xf, 16);
     }
 
     LuaString write(@Nullable Object value) {
         begin(value);
-        for (var level = levels.peek(); level != null; level = levels.peek()) {
+        for (var level = openTables.peek(); level != null; level = openTables.peek()) {
             call.run().checkpoint();
             if (level.isArray()) {
-                nextItem(level);
+                writeNextArrayItem(level);
             } else {
-                nextMember(level);
+                writeNextObjectMember(level);
             }
         }
         return text.toLuaString();
     }
 
-    private void nextItem(Level level) {
-        if (level.index == level.count) {
-            end(level, ']');
+    private void writeNextArrayItem(Level level) {
+        if (level.index == level.arrayLength) {
+            endTable(level, ']');
             return;
         }
         if (level.index++ > 0) {
@@ -97,17 +97,17 @@ final class JsonWriter {
         begin(level.table.get(level.index));
     }
 
-    private void nextMember(Level level) {
-        int previousSlot = level.slot;
-        level.slot = level.table.nextSlot(previousSlot);
-        if (level.slot < 0) {
-            end(level, '}');
+    private void writeNextObjectMember(Level level) {
+        int previousSlot = level.tableSlot;
+        level.tableSlot = level.table.nextSlot(previousSlot);
+        if (level.tableSlot < 0) {
+            endTable(level, '}');
             return;
         }
         if (previousSlot >= 0) {
             text.add(',');
         }
-        switch (level.table.keyAt(level.slot)) {
+        switch (level.table.keyAt(level.tableSlot)) {
             case Double number -> {
                 text.add('"');
                 write(number.doubleValue());
@@ -118,15 +118,15 @@ final class JsonWriter {
                 text.add(':');
             }
             case null, default ->
-                throw exception(level.table.keyAt(level.slot), "table key must be a number or string");
+                throw serializationError(level.table.keyAt(level.tableSlot), "table key must be a number or string");
         }
-        begin(level.table.valueAt(level.slot));
+        begin(level.table.valueAt(level.tableSlot));
     }
 
-    private void end(Level level, char bracket) {
+    private void endTable(Level level, char bracket) {
         text.add(bracket);
-        levels.pop();
-        slots -= level.slots();
+        openTables.pop();
+        usedStackSlots -= level.stackSlots();
     }
 
     /// Writes a value; for a table, only its beginning.
@@ -138,23 +138,23 @@ final class JsonWriter {
             case LuaTable table -> begin(table);
             case LuaNull _ -> text.add("null");
             case null -> text.add("null");
-            default -> throw exception(value, "type not supported");
+            default -> throw serializationError(value, "type not supported");
         }
     }
 
     private void begin(LuaTable table) {
-        int depth = levels.size() + 1;
-        if (depth > settings.encodeDepth() || slots + STACK_NEEDED > STACK_MAX) {
+        int depth = openTables.size() + 1;
+        if (depth > settings.encodeDepthMax() || usedStackSlots + STACK_SLOTS_PER_TABLE > STACK_SLOTS_MAX) {
             throw call.error("Cannot serialise, excessive nesting (" + depth + ")");
         }
-        var level = new Level(table, Math.max(itemCount(table), 0));
+        var level = new Level(table, Math.max(lengthIfArray(table), 0));
         text.add(level.isArray() ? '[' : '{');
-        levels.push(level);
-        slots += level.slots();
+        openTables.push(level);
+        usedStackSlots += level.stackSlots();
     }
 
     /// The greatest index if all keys are whole numbers from 1 on, otherwise -1.
-    private int itemCount(LuaTable table) {
+    private int lengthIfArray(LuaTable table) {
         int indexMax = 0;
         int items = 0;
         for (int slot = table.nextSlot(-1); slot >= 0; slot = table.nextSlot(slot)) {
@@ -168,15 +168,15 @@ final class JsonWriter {
             items++;
         }
         if (settings.isTooSparse(indexMax, items)) {
-            if (!settings.convertsSparse()) {
-                throw exception(table, "excessively sparse array");
+            if (!settings.convertsSparseArrays()) {
+                throw serializationError(table, "excessively sparse array");
             }
             return -1;
         }
         return indexMax;
     }
 
-    private LuaError exception(@Nullable Object value, String reason) {
+    private LuaError serializationError(@Nullable Object value, String reason) {
         return call.error("Cannot serialise " + LuaValues.typeName(value) + ": " + reason);
     }
 
@@ -184,13 +184,13 @@ final class JsonWriter {
         if (!Double.isFinite(number)) {
             writeInvalid(number);
         } else {
-            text.add(LuaNumbers.format(number, settings.precision()));
+            text.add(LuaNumbers.format(number, settings.numberPrecision()));
         }
     }
 
     private void writeInvalid(double number) {
-        switch (settings.encodesInvalid()) {
-            case 0 -> throw exception(number, "must not be NaN or Inf");
+        switch (settings.invalidNumberEncoding()) {
+            case 0 -> throw serializationError(number, "must not be NaN or Inf");
             case JsonSettings.INVALID_AS_NULL -> text.add("null");
             default -> text.add(Double.isNaN(number) ? "nan" : LuaNumbers.format(number));
         }

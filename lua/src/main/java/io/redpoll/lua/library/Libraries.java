@@ -20,7 +20,7 @@ public final class Libraries {
         globals.put(run, "cjson", JsonLibrary.open(run));
         globals.put(run, "cmsgpack", MessagePackLibrary.open(run));
         globals.put(run, "struct", StructLibrary.open(run));
-        var metatable = StringLibrary.metatable(run, strings);
+        var metatable = StringLibrary.createMetatable(run, strings);
         metatable.setReadonly(true);
         return metatable;
     }

@@ -23,7 +23,7 @@ final class LibraryTable {
     }
 
     LibraryTable add(String name, @Nullable Object value) {
-        table.put(run, run.string(name), value);
+        table.put(run, run.newString(name), value);
         return this;
     }
 

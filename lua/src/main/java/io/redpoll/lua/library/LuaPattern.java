@@ -8,63 +8,63 @@ import java.util.Arrays;
 /// An error in the pattern becomes an item as well, because a script gets the error only if the match reaches it. A
 /// pattern ends at its first zero byte.
 final class LuaPattern {
-    static final byte END = 0;
+    static final byte END_OF_PATTERN = 0;
     static final byte END_OF_SUBJECT = 1;
-    static final byte OPEN = 2;
-    static final byte OPEN_POSITION = 3;
-    static final byte CLOSE = 4;
+    static final byte OPEN_CAPTURE = 2;
+    static final byte OPEN_POSITION_CAPTURE = 3;
+    static final byte CLOSE_CAPTURE = 4;
     static final byte BALANCE = 5;
     static final byte FRONTIER = 6;
-    static final byte REFERENCE = 7;
-    static final byte ANY = 8;
-    static final byte BYTE = 9;
-    static final byte SET = 10;
+    static final byte BACK_REFERENCE = 7;
+    static final byte ANY_BYTE = 8;
+    static final byte LITERAL_BYTE = 9;
+    static final byte BYTE_SET = 10;
     static final byte MALFORMED = 11;
 
     /// For each byte of the source. Two bytes can make a set, whose array is copied while it grows.
     private static final int ITEM_BYTES = 46;
 
-    private static final int SET_LONGS = 4;
+    private static final int LONGS_PER_SET = 4;
     private static final String CLASS_LETTERS = "acdlpsuwxzACDLPSUWXZ";
 
     /// The set of each of these letters.
-    private static final long[][] CLASSES =
+    private static final long[][] CLASS_SETS =
             CLASS_LETTERS.chars().mapToObj(LuaPattern::setOfClass).toArray(long[][]::new);
 
-    final byte[] kinds;
+    final byte[] itemKinds;
     /// For each item: `?`, `*`, `+` or `-`; 0 if it is not repeated.
-    final byte[] repeats;
+    final byte[] quantifiers;
     /// For each item: a byte, a pair of bytes, the digit of a capture, or the offset of its set.
-    final int[] values;
+    final int[] itemOperands;
     /// For each set of bytes, four words of 64 bits.
-    long[] sets = new long[0];
+    long[] byteSets = new long[0];
     String errorText = "";
     final boolean isAnchored;
     /// Number of captures.
-    int captures;
+    int captureCount;
 
     private final byte[] source;
-    private final int end;
+    private final int sourceLength;
     private int setCount;
 
     /// @param mayBeAnchored whether `^` at the start is an anchor instead of a plain character
     LuaPattern(LuaRun run, byte[] source, boolean mayBeAnchored) {
         this.source = source;
-        this.end = lengthOfText(source);
-        run.chargeAndHold(bytes());
-        kinds = new byte[end + 1];
-        repeats = new byte[end + 1];
-        values = new int[end + 1];
-        isAnchored = mayBeAnchored && at(0) == '^';
-        read(run, isAnchored ? 1 : 0);
+        this.sourceLength = lengthUntilZeroByte(source);
+        run.chargeAndHold(memoryBytes());
+        itemKinds = new byte[sourceLength + 1];
+        quantifiers = new byte[sourceLength + 1];
+        itemOperands = new int[sourceLength + 1];
+        isAnchored = mayBeAnchored && byteAt(0) == '^';
+        readItems(run, isAnchored ? 1 : 0);
     }
 
     /// An upper estimate of the pattern's memory.
-    long bytes() {
-        return (end + 1L) * ITEM_BYTES;
+    long memoryBytes() {
+        return (sourceLength + 1L) * ITEM_BYTES;
     }
 
-    static int lengthOfText(byte[] source) {
+    static int lengthUntilZeroByte(byte[] source) {
         int length = 0;
         while (length < source.length && source[length] != 0) {
             length++;
@@ -88,14 +88,14 @@ final class LuaPattern {
         return true;
     }
 
-    private int at(int index) {
-        return index < end ? source[index] & 0xff : 0;
+    private int byteAt(int index) {
+        return index < sourceLength ? source[index] & 0xff : 0;
     }
 
-    private void read(LuaRun run, int start) {
+    private void readItems(LuaRun run, int start) {
         int from = start;
         int item = 0;
-        while (from < end && from >= 0) {
+        while (from < sourceLength && from >= 0) {
             run.checkpoint();
             from = readItem(item++, from);
         }
@@ -103,22 +103,22 @@ final class LuaPattern {
 
     /// Parses one item and returns the index of the next one, -1 after an error.
     private int readItem(int item, int from) {
-        int next = at(from + 1);
-        return switch (at(from)) {
+        int next = byteAt(from + 1);
+        return switch (byteAt(from)) {
             case '(' -> {
-                captures++;
-                kinds[item] = next == ')' ? OPEN_POSITION : OPEN;
+                captureCount++;
+                itemKinds[item] = next == ')' ? OPEN_POSITION_CAPTURE : OPEN_CAPTURE;
                 yield next == ')' ? from + 2 : from + 1;
             }
             case ')' -> {
-                kinds[item] = CLOSE;
+                itemKinds[item] = CLOSE_CAPTURE;
                 yield from + 1;
             }
             case '$' -> {
-                if (from + 1 < end) {
-                    yield readSingle(item, from);
+                if (from + 1 < sourceLength) {
+                    yield readSingleByteItem(item, from);
                 }
-                kinds[item] = END_OF_SUBJECT;
+                itemKinds[item] = END_OF_SUBJECT;
                 yield from + 1;
             }
             case '%' -> {
@@ -129,166 +129,166 @@ final class LuaPattern {
                     yield readFrontier(item, from + 2);
                 }
                 if (next >= '0' && next <= '9') {
-                    kinds[item] = REFERENCE;
-                    values[item] = next;
+                    itemKinds[item] = BACK_REFERENCE;
+                    itemOperands[item] = next;
                     yield from + 2;
                 }
-                yield readSingle(item, from);
+                yield readSingleByteItem(item, from);
             }
-            default -> readSingle(item, from);
+            default -> readSingleByteItem(item, from);
         };
     }
 
     private int readBalance(int item, int from) {
-        if (from + 1 >= end) {
-            return malformed(item, "unbalanced pattern");
+        if (from + 1 >= sourceLength) {
+            return markMalformed(item, "unbalanced pattern");
         }
-        kinds[item] = BALANCE;
-        values[item] = at(from) << 8 | at(from + 1);
+        itemKinds[item] = BALANCE;
+        itemOperands[item] = byteAt(from) << 8 | byteAt(from + 1);
         return from + 2;
     }
 
     private int readFrontier(int item, int from) {
-        if (at(from) != '[') {
-            return malformed(item, "missing '[' after '%f' in pattern");
+        if (byteAt(from) != '[') {
+            return markMalformed(item, "missing '[' after '%f' in pattern");
         }
         int setEnd = endOfSet(from);
         if (setEnd < 0) {
-            return malformed(item, "malformed pattern (missing ']')");
+            return markMalformed(item, "malformed pattern (missing ']')");
         }
-        kinds[item] = FRONTIER;
-        values[item] = readSet(from, setEnd - 1);
+        itemKinds[item] = FRONTIER;
+        itemOperands[item] = readSet(from, setEnd - 1);
         return setEnd;
     }
 
-    private int malformed(int item, String message) {
-        kinds[item] = MALFORMED;
+    private int markMalformed(int item, String message) {
+        itemKinds[item] = MALFORMED;
         errorText = message;
         return -1;
     }
 
-    private int readSingle(int item, int from) {
+    private int readSingleByteItem(int item, int from) {
         int after = from + 1;
-        switch (at(from)) {
-            case '.' -> kinds[item] = ANY;
+        switch (byteAt(from)) {
+            case '.' -> itemKinds[item] = ANY_BYTE;
             case '[' -> {
                 after = endOfSet(from);
                 if (after < 0) {
-                    return malformed(item, "malformed pattern (missing ']')");
+                    return markMalformed(item, "malformed pattern (missing ']')");
                 }
-                kinds[item] = SET;
-                values[item] = readSet(from, after - 1);
+                itemKinds[item] = BYTE_SET;
+                itemOperands[item] = readSet(from, after - 1);
             }
             case '%' -> {
-                if (after == end) {
-                    return malformed(item, "malformed pattern (ends with '%')");
+                if (after == sourceLength) {
+                    return markMalformed(item, "malformed pattern (ends with '%')");
                 }
-                readClass(item, at(after++));
+                readClass(item, byteAt(after++));
             }
             default -> {
-                kinds[item] = BYTE;
-                values[item] = at(from);
+                itemKinds[item] = LITERAL_BYTE;
+                itemOperands[item] = byteAt(from);
             }
         }
-        switch (at(after)) {
-            case '?', '*', '+', '-' -> repeats[item] = (byte) at(after++);
+        switch (byteAt(after)) {
+            case '?', '*', '+', '-' -> quantifiers[item] = (byte) byteAt(after++);
             default -> {}
         }
         return after;
     }
 
     private void readClass(int item, int letter) {
-        if (isClass(letter)) {
-            kinds[item] = SET;
-            values[item] = newSet();
-            addClass(values[item], letter);
+        if (isClassLetter(letter)) {
+            itemKinds[item] = BYTE_SET;
+            itemOperands[item] = newSet();
+            addClass(itemOperands[item], letter);
         } else {
-            kinds[item] = BYTE;
-            values[item] = letter;
+            itemKinds[item] = LITERAL_BYTE;
+            itemOperands[item] = letter;
         }
     }
 
     /// The index after the set that begins at `from`, or -1 if it is not closed.
     private int endOfSet(int from) {
         int index = from + 1;
-        if (at(index) == '^') {
+        if (byteAt(index) == '^') {
             index++;
         }
         do {
-            if (index >= end) {
+            if (index >= sourceLength) {
                 return -1;
             }
-            if (at(index++) == '%' && index < end) {
+            if (byteAt(index++) == '%' && index < sourceLength) {
                 index++;
             }
-        } while (at(index) != ']');
+        } while (byteAt(index) != ']');
         return index + 1;
     }
 
     private int newSet() {
-        int set = SET_LONGS * setCount++;
-        if (set == sets.length) {
-            sets = Arrays.copyOf(sets, set + SET_LONGS * (1 + setCount / 2));
+        int set = LONGS_PER_SET * setCount++;
+        if (set == byteSets.length) {
+            byteSets = Arrays.copyOf(byteSets, set + LONGS_PER_SET * (1 + setCount / 2));
         }
         return set;
     }
 
-    /// @param bracket index of the closing bracket
-    private int readSet(int from, int bracket) {
+    /// @param closingBracket index of the closing bracket
+    private int readSet(int from, int closingBracket) {
         int set = newSet();
         int index = from + 1;
-        boolean isNegated = at(index) == '^';
+        boolean isNegated = byteAt(index) == '^';
         if (isNegated) {
             index++;
         }
-        for (; index < bracket; index++) {
-            if (at(index) == '%') {
-                addClass(set, at(++index));
-            } else if (at(index + 1) == '-' && index + 2 < bracket) {
-                addRange(set, at(index), at(index + 2));
+        for (; index < closingBracket; index++) {
+            if (byteAt(index) == '%') {
+                addClass(set, byteAt(++index));
+            } else if (byteAt(index + 1) == '-' && index + 2 < closingBracket) {
+                addRange(set, byteAt(index), byteAt(index + 2));
                 index += 2;
             } else {
-                add(set, at(index));
+                add(set, byteAt(index));
             }
         }
         if (isNegated) {
-            for (int i = set; i < set + SET_LONGS; i++) {
-                sets[i] = ~sets[i];
+            for (int i = set; i < set + LONGS_PER_SET; i++) {
+                byteSets[i] = ~byteSets[i];
             }
         }
         return set;
     }
 
     private void add(int set, int c) {
-        sets[set + (c >> 6)] |= 1L << c;
+        byteSets[set + (c >> 6)] |= 1L << c;
     }
 
     private void addRange(int set, int first, int last) {
         for (int c = first; c <= last; c = (c | 63) + 1) {
-            sets[set + (c >> 6)] |= (-1L << c) & (-1L >>> (63 - Math.min(last, c | 63)));
+            byteSets[set + (c >> 6)] |= (-1L << c) & (-1L >>> (63 - Math.min(last, c | 63)));
         }
     }
 
     private void addClass(int set, int letter) {
-        if (!isClass(letter)) {
+        if (!isClassLetter(letter)) {
             add(set, letter);
             return;
         }
-        var members = CLASSES[CLASS_LETTERS.indexOf(letter)];
-        for (int i = 0; i < SET_LONGS; i++) {
-            sets[set + i] |= members[i];
+        var members = CLASS_SETS[CLASS_LETTERS.indexOf(letter)];
+        for (int i = 0; i < LONGS_PER_SET; i++) {
+            byteSets[set + i] |= members[i];
         }
     }
 
     private static long[] setOfClass(int letter) {
-        var members = new long[SET_LONGS];
+        var members = new long[LONGS_PER_SET];
         for (int c = 0; c < 256; c++) {
             members[c >> 6] |= isOfClass(c, letter) ? 1L << c : 0;
         }
         return members;
     }
 
-    private static boolean isClass(int letter) {
+    private static boolean isClassLetter(int letter) {
         return CLASS_LETTERS.indexOf(letter) >= 0;
     }
 

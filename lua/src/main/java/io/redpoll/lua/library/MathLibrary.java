@@ -72,11 +72,11 @@ public final class MathLibrary {
     }
 
     private static void atan2(HostCall call) {
-        binary(call, (y, x) -> Double.isNaN(y) ? y : Double.isNaN(x) ? x : Math.atan2(y, x));
+        applyBinary(call, (y, x) -> Double.isNaN(y) ? y : Double.isNaN(x) ? x : Math.atan2(y, x));
     }
 
     private static void fmod(HostCall call) {
-        binary(call, MathLibrary::remainder);
+        applyBinary(call, MathLibrary::remainder);
     }
 
     private static double remainder(double x, double y) {
@@ -88,11 +88,11 @@ public final class MathLibrary {
     }
 
     private static void pow(HostCall call) {
-        binary(call, Arithmetic::power);
+        applyBinary(call, Arithmetic::power);
     }
 
     /// Checks the second argument first, like the compiled C code.
-    private static void binary(HostCall call, DoubleBinaryOperator operator) {
+    private static void applyBinary(HostCall call, DoubleBinaryOperator operator) {
         double y = call.number(2);
         call.push(operator.applyAsDouble(call.number(1), y));
     }

@@ -26,14 +26,14 @@ public final class MessagePackLibrary {
         if (call.count() == 0) {
             throw call.argumentError(0, "MessagePack pack needs input.");
         }
-        if (!call.reserve(call.count())) {
+        if (!call.tryReserveResults(call.count())) {
             throw call.argumentError(0, "Too many arguments for MessagePack pack.");
         }
         var writer = new MessagePackWriter(call.run());
         for (int i = 1; i <= call.count(); i++) {
             writer.write(call.at(i), 0);
         }
-        call.push(writer.text().toLuaString());
+        call.push(writer.output().toLuaString());
     }
 
     private static void unpackLimit(HostCall call) {
@@ -44,8 +44,8 @@ public final class MessagePackLibrary {
     /// Unpacks up to `limit` values, starting at `offset`. If both are 0, unpacks all values, and does not return the
     /// next offset.
     ///
-    /// @param arguments number of arguments on the reference implementation's stack
-    private static void unpack(HostCall call, long limit, long offset, int arguments) {
+    /// @param argumentCount number of arguments on the reference implementation's stack
+    private static void unpack(HostCall call, long limit, long offset, int argumentCount) {
         var packed = call.string(1);
         int length = packed.length();
         if (offset < 0 || limit < 0) {
@@ -56,10 +56,10 @@ public final class MessagePackLibrary {
             throw call.error("Start offset " + (int) offset + " greater than input length " + length + ".");
         }
         boolean unpacksAll = limit == 0 && offset == 0;
-        var reader = new MessagePackReader(call, packed.bytes(), (int) offset, arguments);
+        var reader = new MessagePackReader(call, packed.bytes(), (int) offset, argumentCount);
         long countMax = unpacksAll ? Integer.MAX_VALUE : limit;
         for (int i = 0; i < countMax && reader.hasMore(); i++) {
-            reader.pushNext();
+            reader.pushNextValue();
         }
         if (!unpacksAll) {
             call.pushFirst(reader.hasMore() ? (double) reader.position() : -1.0);

@@ -12,10 +12,10 @@ public final class OsLibrary {
 
     /// Creates the library's table.
     ///
-    /// @param nanoseconds a monotonic clock
-    public static LuaTable open(LuaRun run, LongSupplier nanoseconds) {
+    /// @param nanoClock a monotonic clock
+    public static LuaTable open(LuaRun run, LongSupplier nanoClock) {
         return new LibraryTable(run, 1)
-                .add("clock", call -> call.push(Math.floor(nanoseconds.getAsLong() / 1e3) / MICROSECONDS_PER_SECOND))
+                .add("clock", call -> call.push(Math.floor(nanoClock.getAsLong() / 1e3) / MICROSECONDS_PER_SECOND))
                 .table();
     }
 }

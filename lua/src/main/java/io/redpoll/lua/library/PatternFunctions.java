@@ -24,7 +24,7 @@ final class PatternFunctions {
     /// Written without locks, because entries are immutable and a lost one is only parsed again.
     private final @Nullable CachedPattern[] cache = new CachedPattern[CACHE_SIZE];
 
-    private LuaPattern pattern(HostCall call, LuaString source, boolean mayBeAnchored) {
+    private LuaPattern parsePattern(HostCall call, LuaString source, boolean mayBeAnchored) {
         if (source.length() > CACHED_LENGTH_MAX || call.run().isRepeatable()) {
             return new LuaPattern(call.run(), source.bytes(), mayBeAnchored);
         }
@@ -50,13 +50,13 @@ final class PatternFunctions {
     private void search(HostCall call, boolean isFind) {
         var subject = call.string(1);
         var source = call.string(2);
-        long position = StringLibrary.position(call.integer(3, 1), subject.length()) - 1;
+        long position = StringLibrary.absolutePosition(call.integer(3, 1), subject.length()) - 1;
         int start = (int) Math.clamp(position, 0L, subject.length());
         if (isFind && (LuaValues.isTrue(call.at(4)) || LuaPattern.isPlain(source.bytes()))) {
             findPlain(call, subject, source, start);
             return;
         }
-        var pattern = pattern(call, source, true);
+        var pattern = parsePattern(call, source, true);
         var match = new PatternMatch(call, subject, pattern);
         int last = pattern.isAnchored ? start : subject.length();
         for (int at = start; at <= last; at++) {
@@ -109,10 +109,10 @@ final class PatternFunctions {
     void gmatch(HostCall call) {
         var subject = call.string(1);
         var source = call.string(2);
-        var pattern = pattern(call, source, false);
+        var pattern = parsePattern(call, source, false);
         var matches = new Matches(subject, pattern);
-        var iterator = new HostFunction(matches::next, subject, source, new KeptBytes(pattern.bytes()));
-        call.run().charge(iterator.bytes() + pattern.bytes());
+        var iterator = new HostFunction(matches::next, subject, source, new KeptBytes(pattern.memoryBytes()));
+        call.run().charge(iterator.heapBytes() + pattern.memoryBytes());
         call.push(iterator);
     }
 
@@ -120,7 +120,7 @@ final class PatternFunctions {
     private static final class Matches {
         private final LuaString subject;
         private final LuaPattern pattern;
-        private int from;
+        private int nextStart;
 
         Matches(LuaString subject, LuaPattern pattern) {
             this.subject = subject;
@@ -129,10 +129,10 @@ final class PatternFunctions {
 
         void next(HostCall call) {
             var match = new PatternMatch(call, subject, pattern);
-            for (int at = from; at <= subject.length(); at++) {
+            for (int at = nextStart; at <= subject.length(); at++) {
                 int end = match.matchAt(at);
                 if (end >= 0) {
-                    from = end == at ? end + 1 : end;
+                    nextStart = end == at ? end + 1 : end;
                     match.pushCaptures(at, end, true);
                     return;
                 }
@@ -151,10 +151,10 @@ final class PatternFunctions {
                 || replacementValue instanceof LuaTable)) {
             throw call.argumentError(3, "string/function/table expected");
         }
-        var pattern = pattern(call, source, true);
+        var pattern = parsePattern(call, source, true);
         var replacement = new Replacement(call, subject, pattern, replacementValue);
         int count = replacement.run(countMax);
-        call.push(replacement.text.toLuaString());
+        call.push(replacement.result.toLuaString());
         call.push((double) count);
     }
 
@@ -168,7 +168,7 @@ final class PatternFunctions {
         private final @Nullable LuaString template;
         private final boolean isPlain;
         private final PatternMatch match;
-        final ByteText text;
+        final ByteText result;
 
         Replacement(HostCall call, LuaString subject, LuaPattern pattern, Object replacementValue) {
             this.call = call;
@@ -178,7 +178,7 @@ final class PatternFunctions {
             this.template = call.run().asString(replacementValue);
             this.isPlain = template != null && hasNoEscapes(template.bytes());
             this.match = new PatternMatch(call, subject, pattern);
-            this.text = new ByteText(call.run(), subject.length() + 16L);
+            this.result = new ByteText(call.run(), subject.length() + 16L);
         }
 
         private static boolean hasNoEscapes(byte[] template) {
@@ -202,7 +202,7 @@ final class PatternFunctions {
                 if (end > at) {
                     at = end;
                 } else if (at < subject.length) {
-                    text.add(subject[at++]);
+                    result.add(subject[at++]);
                 } else {
                     break;
                 }
@@ -210,7 +210,7 @@ final class PatternFunctions {
                     break;
                 }
             }
-            text.add(subject, at, subject.length);
+            result.add(subject, at, subject.length);
             return count;
         }
 
@@ -218,7 +218,7 @@ final class PatternFunctions {
             if (template == null) {
                 addComputed(start, end);
             } else if (isPlain) {
-                text.add(template);
+                result.add(template);
             } else {
                 addExpanded(template.bytes(), start, end);
             }
@@ -232,33 +232,33 @@ final class PatternFunctions {
             while (at < template.length) {
                 int c = template[at++];
                 if (c != '%') {
-                    text.add(c);
+                    result.add(c);
                     continue;
                 }
                 int escaped = at < template.length ? template[at] : 0;
                 at++;
                 if (escaped < '0' || escaped > '9') {
-                    text.add(escaped);
+                    result.add(escaped);
                 } else if (escaped == '0') {
-                    text.add(subject, start, end);
+                    result.add(subject, start, end);
                 } else {
-                    addValue(match.value(escaped - '1', start, end));
+                    addValue(match.captureValue(escaped - '1', start, end));
                 }
             }
         }
 
         private void addComputed(int start, int end) {
-            var value = computed(start, end);
+            var value = computeReplacement(start, end);
             if (LuaValues.isTrue(value)) {
                 addValue(value);
             } else {
-                text.add(subject, start, end);
+                result.add(subject, start, end);
             }
         }
 
-        private @Nullable Object computed(int start, int end) {
+        private @Nullable Object computeReplacement(int start, int end) {
             return replacementValue instanceof LuaTable
-                    ? LuaCalls.index(call, replacementValue, match.value(0, start, end))
+                    ? LuaCalls.index(call, replacementValue, match.captureValue(0, start, end))
                     : LuaCalls.callBack(call, replacementValue, match.captures(start, end));
         }
 
@@ -267,7 +267,7 @@ final class PatternFunctions {
             if (string == null) {
                 throw call.error("invalid replacement value (a " + LuaValues.typeName(value) + ")");
             }
-            text.add(string);
+            result.add(string);
         }
     }
 }

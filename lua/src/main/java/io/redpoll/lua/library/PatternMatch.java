@@ -10,58 +10,58 @@ final class PatternMatch {
     private static final int CAPTURES_MAX = 32;
     /// The maximum recursion depth of a match. Each item with a quantifier and each capture adds one level.
     private static final int DEPTH_MAX = 200;
-    private static final int NONE = -1;
-    private static final int UNFINISHED = -1;
-    private static final int POSITION = -2;
+    private static final int NO_MATCH = -1;
+    private static final int UNFINISHED_CAPTURE = -1;
+    private static final int POSITION_CAPTURE = -2;
     private static final int STEPS_BETWEEN_CHECKPOINTS = 4096;
     private static final int BYTES_COMPARED_IN_A_STEP = 16;
 
     private final HostCall call;
     private final byte[] subject;
     private final LuaPattern pattern;
-    private final byte[] kinds;
-    private final byte[] repeats;
-    private final int[] values;
-    private final long[] sets;
-    private final int[] starts;
-    private final int[] lengths;
-    private int level;
-    private int depth;
-    private int steps = STEPS_BETWEEN_CHECKPOINTS;
+    private final byte[] itemKinds;
+    private final byte[] quantifiers;
+    private final int[] itemOperands;
+    private final long[] byteSets;
+    private final int[] captureStarts;
+    private final int[] captureLengths;
+    private int captureCount;
+    private int recursionDepth;
+    private int stepsUntilCheckpoint = STEPS_BETWEEN_CHECKPOINTS;
 
     PatternMatch(HostCall call, LuaString subject, LuaPattern pattern) {
         this.call = call;
         this.subject = subject.bytes();
         this.pattern = pattern;
-        this.kinds = pattern.kinds;
-        this.repeats = pattern.repeats;
-        this.values = pattern.values;
-        this.sets = pattern.sets;
-        int captures = Math.min(pattern.captures, CAPTURES_MAX);
-        this.starts = new int[captures];
-        this.lengths = new int[captures];
+        this.itemKinds = pattern.itemKinds;
+        this.quantifiers = pattern.quantifiers;
+        this.itemOperands = pattern.itemOperands;
+        this.byteSets = pattern.byteSets;
+        int captures = Math.min(pattern.captureCount, CAPTURES_MAX);
+        this.captureStarts = new int[captures];
+        this.captureLengths = new int[captures];
     }
 
     /// The end of a match that begins at `start`, or -1.
     int matchAt(int start) {
-        level = 0;
-        depth = 0;
+        captureCount = 0;
+        recursionDepth = 0;
         return matchFrom(start, 0);
     }
 
-    private void step() {
-        if (--steps < 0) {
+    private void countStep() {
+        if (--stepsUntilCheckpoint < 0) {
             call.run().checkpoint();
-            steps = STEPS_BETWEEN_CHECKPOINTS;
+            stepsUntilCheckpoint = STEPS_BETWEEN_CHECKPOINTS;
         }
     }
 
     private int matchFrom(int start, int firstItem) {
-        if (++depth > DEPTH_MAX) {
+        if (++recursionDepth > DEPTH_MAX) {
             throw call.error("pattern too complex");
         }
         int result = matchItems(start, firstItem);
-        depth--;
+        recursionDepth--;
         return result;
     }
 
@@ -69,33 +69,33 @@ final class PatternMatch {
         int at = start;
         int item = firstItem;
         while (true) {
-            step();
-            switch (kinds[item]) {
-                case LuaPattern.END -> {
+            countStep();
+            switch (itemKinds[item]) {
+                case LuaPattern.END_OF_PATTERN -> {
                     return at;
                 }
                 case LuaPattern.END_OF_SUBJECT -> {
-                    return at == subject.length ? at : NONE;
+                    return at == subject.length ? at : NO_MATCH;
                 }
-                case LuaPattern.OPEN -> {
-                    return open(at, item + 1, UNFINISHED);
+                case LuaPattern.OPEN_CAPTURE -> {
+                    return openCapture(at, item + 1, UNFINISHED_CAPTURE);
                 }
-                case LuaPattern.OPEN_POSITION -> {
-                    return open(at, item + 1, POSITION);
+                case LuaPattern.OPEN_POSITION_CAPTURE -> {
+                    return openCapture(at, item + 1, POSITION_CAPTURE);
                 }
-                case LuaPattern.CLOSE -> {
+                case LuaPattern.CLOSE_CAPTURE -> {
                     return close(at, item + 1);
                 }
-                case LuaPattern.BALANCE -> at = balanced(at, values[item]);
-                case LuaPattern.FRONTIER -> at = isFrontier(at, values[item]) ? at : NONE;
-                case LuaPattern.REFERENCE -> at = matchBackReference(at, values[item] - '1');
+                case LuaPattern.BALANCE -> at = matchBalanced(at, itemOperands[item]);
+                case LuaPattern.FRONTIER -> at = isFrontier(at, itemOperands[item]) ? at : NO_MATCH;
+                case LuaPattern.BACK_REFERENCE -> at = matchBackReference(at, itemOperands[item] - '1');
                 case LuaPattern.MALFORMED -> throw call.error(pattern.errorText);
                 default -> {
-                    switch (repeats[item]) {
-                        case 0 -> at = matches(at, item) ? at + 1 : NONE;
+                    switch (quantifiers[item]) {
+                        case 0 -> at = matches(at, item) ? at + 1 : NO_MATCH;
                         case '?' -> {
-                            int found = matches(at, item) ? matchFrom(at + 1, item + 1) : NONE;
-                            if (found != NONE) {
+                            int found = matches(at, item) ? matchFrom(at + 1, item + 1) : NO_MATCH;
+                            if (found != NO_MATCH) {
                                 return found;
                             }
                         }
@@ -103,7 +103,7 @@ final class PatternMatch {
                             return matchGreedy(at, item);
                         }
                         case '+' -> {
-                            return matches(at, item) ? matchGreedy(at + 1, item) : NONE;
+                            return matches(at, item) ? matchGreedy(at + 1, item) : NO_MATCH;
                         }
                         default -> {
                             return matchLazy(at, item);
@@ -111,8 +111,8 @@ final class PatternMatch {
                     }
                 }
             }
-            if (at == NONE) {
-                return NONE;
+            if (at == NO_MATCH) {
+                return NO_MATCH;
             }
             item++;
         }
@@ -123,53 +123,53 @@ final class PatternMatch {
             return false;
         }
         int c = subject[at] & 0xff;
-        return switch (kinds[item]) {
-            case LuaPattern.BYTE -> c == values[item];
-            case LuaPattern.SET -> isIn(c, values[item]);
+        return switch (itemKinds[item]) {
+            case LuaPattern.LITERAL_BYTE -> c == itemOperands[item];
+            case LuaPattern.BYTE_SET -> isInSet(c, itemOperands[item]);
             default -> true;
         };
     }
 
-    private boolean isIn(int c, int set) {
-        return (sets[set + (c >> 6)] >>> c & 1) != 0;
+    private boolean isInSet(int c, int set) {
+        return (byteSets[set + (c >> 6)] >>> c & 1) != 0;
     }
 
     private int matchGreedy(int from, int item) {
         int at = from;
         while (matches(at, item)) {
-            step();
+            countStep();
             at++;
         }
         for (; at >= from; at--) {
             int found = matchFrom(at, item + 1);
-            if (found != NONE) {
+            if (found != NO_MATCH) {
                 return found;
             }
         }
-        return NONE;
+        return NO_MATCH;
     }
 
     private int matchLazy(int from, int item) {
         for (int at = from; ; at++) {
             int found = matchFrom(at, item + 1);
-            if (found != NONE) {
+            if (found != NO_MATCH) {
                 return found;
             }
             if (!matches(at, item)) {
-                return NONE;
+                return NO_MATCH;
             }
         }
     }
 
-    private int balanced(int from, int pair) {
+    private int matchBalanced(int from, int pair) {
         int opening = pair >> 8;
         int closing = pair & 0xff;
         if (from >= subject.length || (subject[from] & 0xff) != opening) {
-            return NONE;
+            return NO_MATCH;
         }
         int open = 1;
         for (int at = from + 1; at < subject.length; at++) {
-            step();
+            countStep();
             int c = subject[at] & 0xff;
             if (c == closing) {
                 if (--open == 0) {
@@ -179,80 +179,80 @@ final class PatternMatch {
                 open++;
             }
         }
-        return NONE;
+        return NO_MATCH;
     }
 
     private boolean isFrontier(int at, int set) {
         int before = at == 0 ? 0 : subject[at - 1] & 0xff;
         int after = at == subject.length ? 0 : subject[at] & 0xff;
-        return !isIn(before, set) && isIn(after, set);
+        return !isInSet(before, set) && isInSet(after, set);
     }
 
-    private int open(int at, int next, int length) {
-        if (level >= CAPTURES_MAX) {
+    private int openCapture(int at, int nextItem, int length) {
+        if (captureCount >= CAPTURES_MAX) {
             throw call.error("too many captures");
         }
-        starts[level] = at;
-        lengths[level] = length;
-        level++;
-        int found = matchFrom(at, next);
-        if (found == NONE) {
-            level--;
+        captureStarts[captureCount] = at;
+        captureLengths[captureCount] = length;
+        captureCount++;
+        int found = matchFrom(at, nextItem);
+        if (found == NO_MATCH) {
+            captureCount--;
         }
         return found;
     }
 
-    private int close(int at, int next) {
-        int capture = level - 1;
-        while (capture >= 0 && lengths[capture] != UNFINISHED) {
+    private int close(int at, int nextItem) {
+        int capture = captureCount - 1;
+        while (capture >= 0 && captureLengths[capture] != UNFINISHED_CAPTURE) {
             capture--;
         }
         if (capture < 0) {
             throw call.error("invalid pattern capture");
         }
-        lengths[capture] = at - starts[capture];
-        int found = matchFrom(at, next);
-        if (found == NONE) {
-            lengths[capture] = UNFINISHED;
+        captureLengths[capture] = at - captureStarts[capture];
+        int found = matchFrom(at, nextItem);
+        if (found == NO_MATCH) {
+            captureLengths[capture] = UNFINISHED_CAPTURE;
         }
         return found;
     }
 
     private int matchBackReference(int at, int capture) {
-        if (capture < 0 || capture >= level || lengths[capture] == UNFINISHED) {
+        if (capture < 0 || capture >= captureCount || captureLengths[capture] == UNFINISHED_CAPTURE) {
             throw call.error("invalid capture index");
         }
-        int length = lengths[capture];
-        int start = starts[capture];
+        int length = captureLengths[capture];
+        int start = captureStarts[capture];
         if (length < 0 || length > subject.length - at) {
-            return NONE;
+            return NO_MATCH;
         }
-        steps -= length / BYTES_COMPARED_IN_A_STEP;
-        return Arrays.equals(subject, start, start + length, subject, at, at + length) ? at + length : NONE;
+        stepsUntilCheckpoint -= length / BYTES_COMPARED_IN_A_STEP;
+        return Arrays.equals(subject, start, start + length, subject, at, at + length) ? at + length : NO_MATCH;
     }
 
     /// Number of values of the last match: its captures or, if there are none, the match itself.
     int valueCount() {
-        return level == 0 ? 1 : level;
+        return captureCount == 0 ? 1 : captureCount;
     }
 
     /// A capture of the last match, counted from 0. If there are no captures, index 0 is the whole match.
     @Nullable
-    Object value(int index, int start, int end) {
-        if (index >= level) {
+    Object captureValue(int index, int start, int end) {
+        if (index >= captureCount) {
             if (index > 0) {
                 throw call.error("invalid capture index");
             }
-            return text(start, end);
+            return substring(start, end);
         }
-        return switch (lengths[index]) {
-            case UNFINISHED -> throw call.error("unfinished capture");
-            case POSITION -> Double.valueOf(starts[index] + 1);
-            default -> text(starts[index], starts[index] + lengths[index]);
+        return switch (captureLengths[index]) {
+            case UNFINISHED_CAPTURE -> throw call.error("unfinished capture");
+            case POSITION_CAPTURE -> Double.valueOf(captureStarts[index] + 1);
+            default -> substring(captureStarts[index], captureStarts[index] + captureLengths[index]);
         };
     }
 
-    private LuaString text(int from, int to) {
+    private LuaString substring(int from, int to) {
         call.run().chargeString(to - from);
         return LuaString.copyOf(subject, from, to);
     }
@@ -260,12 +260,12 @@ final class PatternMatch {
     /// Pushes the captures of the last match. If there are none, pushes the match itself, if `defaultsToMatch` is
     /// set.
     void pushCaptures(int start, int end, boolean defaultsToMatch) {
-        int count = level == 0 && defaultsToMatch ? 1 : level;
-        if (!call.reserve(count)) {
+        int count = captureCount == 0 && defaultsToMatch ? 1 : captureCount;
+        if (!call.tryReserveResults(count)) {
             throw call.error("stack overflow (too many captures)");
         }
         for (int i = 0; i < count; i++) {
-            call.push(value(i, start, end));
+            call.push(captureValue(i, start, end));
         }
     }
 
@@ -274,7 +274,7 @@ final class PatternMatch {
     Object[] captures(int start, int end) {
         var captures = new @Nullable Object[valueCount()];
         for (int i = 0; i < captures.length; i++) {
-            captures[i] = value(i, start, end);
+            captures[i] = captureValue(i, start, end);
             call.push(captures[i]); // so that its memory counts
         }
         for (int i = 0; i < captures.length; i++) {

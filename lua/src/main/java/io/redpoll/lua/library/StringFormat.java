@@ -6,7 +6,7 @@ import io.redpoll.lua.LuaString;
 /// `string.format`.
 final class StringFormat {
     /// Strings from this length on are written without padding, unless a precision shortens them.
-    private static final int LONG_STRING = 100;
+    private static final int UNPADDED_LENGTH_MIN = 100;
 
     private StringFormat() {}
 
@@ -25,7 +25,7 @@ final class StringFormat {
                 if (++argument > call.count()) {
                     throw call.argumentError(argument, "no value");
                 }
-                var directive = directive(call, format, at);
+                var directive = parseDirective(call, format, at);
                 write(call, text, directive, argument);
                 at = directive.end();
             }
@@ -33,7 +33,7 @@ final class StringFormat {
         call.push(text.toLuaString());
     }
 
-    private static FormatDirective directive(HostCall call, byte[] format, int from) {
+    private static FormatDirective parseDirective(HostCall call, byte[] format, int from) {
         try {
             return new FormatDirective(format, from);
         } catch (FormatDirective.Malformed malformed) {
@@ -42,27 +42,28 @@ final class StringFormat {
     }
 
     private static void write(HostCall call, ByteText text, FormatDirective directive, int argument) {
-        switch (directive.letter()) {
-            case 'c' -> directive.character(text, toInt(call.number(argument)) & 0xff);
-            case 'd', 'i' -> directive.signed(text, HostCall.toInteger(call.number(argument)));
-            case 'o', 'u', 'x', 'X' -> directive.unsigned(text, toUnsigned(call.number(argument)));
-            case 'e', 'E', 'f', 'g', 'G' -> directive.number(text, call.run().visible(call.number(argument)));
-            case 'q' -> quote(text, call.string(argument));
+        switch (directive.conversionLetter()) {
+            case 'c' -> directive.writeCharacter(text, toInt(call.number(argument)) & 0xff);
+            case 'd', 'i' -> directive.writeSigned(text, HostCall.toInteger(call.number(argument)));
+            case 'o', 'u', 'x', 'X' -> directive.writeUnsigned(text, toUnsigned(call.number(argument)));
+            case 'e', 'E', 'f', 'g', 'G' ->
+                directive.writeFloat(text, call.run().withRepeatableNanSign(call.number(argument)));
+            case 'q' -> writeQuoted(text, call.string(argument));
             case 's' -> {
                 var string = call.string(argument);
-                if (directive.hasPrecision() || string.length() < LONG_STRING) {
-                    directive.string(text, string.bytes());
+                if (directive.hasPrecision() || string.length() < UNPADDED_LENGTH_MIN) {
+                    directive.writeString(text, string.bytes());
                 } else {
                     text.add(string);
                 }
             }
-            default -> throw invalid(call, directive.letter());
+            default -> throw invalidOptionError(call, directive.conversionLetter());
         }
     }
 
-    private static RuntimeException invalid(HostCall call, int letter) {
+    private static RuntimeException invalidOptionError(HostCall call, int letter) {
         String shown = letter == 0 ? "" : String.valueOf((char) letter);
-        return StringLibrary.latinError(call, "invalid option '%" + shown + "' to 'format'");
+        return StringLibrary.latin1Error(call, "invalid option '%" + shown + "' to 'format'");
     }
 
     /// Converts a double to 32 bits as in C: a value that does not fit becomes the least integer.
@@ -77,7 +78,7 @@ final class StringFormat {
     }
 
     /// Formats `%q`: a string literal of Lua.
-    private static void quote(ByteText text, LuaString string) {
+    private static void writeQuoted(ByteText text, LuaString string) {
         text.add('"');
         for (byte c : string.bytes()) {
             switch (c) {

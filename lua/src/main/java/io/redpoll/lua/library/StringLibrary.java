@@ -17,8 +17,8 @@ public final class StringLibrary {
         var patterns = new PatternFunctions();
         var gmatch = new HostFunction(patterns::gmatch);
         var table = new LibraryTable(run, 15)
-                .add("byte", StringLibrary::bytes)
-                .add("char", StringLibrary::characters)
+                .add("byte", StringLibrary::toByteValues)
+                .add("char", StringLibrary::fromByteValues)
                 .add("dump", StringLibrary::dump)
                 .add("find", patterns::find)
                 .add("format", StringFormat::format)
@@ -26,37 +26,37 @@ public final class StringLibrary {
                 .add("gmatch", gmatch)
                 .add("gsub", patterns::gsub)
                 .add("len", call -> call.push((double) call.string(1).length()))
-                .add("lower", call -> mapBytes(call, 'A', 'Z', ' '))
+                .add("lower", call -> shiftByteRange(call, 'A', 'Z', ' '))
                 .add("match", patterns::match)
                 .add("rep", StringLibrary::rep)
                 .add("reverse", StringLibrary::reverse)
                 .add("sub", StringLibrary::sub)
-                .add("upper", call -> mapBytes(call, 'a', 'z', -' '))
+                .add("upper", call -> shiftByteRange(call, 'a', 'z', -' '))
                 .table();
-        run.setStringMetatable(metatable(run, table));
+        run.setStringMetatable(createMetatable(run, table));
         return table;
     }
 
     /// A metatable through which strings have the library's functions as methods.
-    public static LuaTable metatable(LuaRun run, LuaTable library) {
+    public static LuaTable createMetatable(LuaRun run, LuaTable library) {
         return new LibraryTable(run, 1).add("__index", library).table();
     }
 
     /// Converts a position that counts from the end if it is negative; 0 if it is before the start.
-    static long position(long position, long length) {
+    static long absolutePosition(long position, long length) {
         return position >= 0 ? position : Math.max(position + length + 1, 0);
     }
 
-    private static void bytes(HostCall call) {
+    private static void toByteValues(HostCall call) {
         var string = call.string(1);
         long length = string.length();
-        long first = position(call.integer(2, 1), length);
-        long last = Math.min(position(call.integer(3, first), length), length);
+        long first = absolutePosition(call.integer(2, 1), length);
+        long last = Math.min(absolutePosition(call.integer(3, first), length), length);
         first = Math.max(first, 1);
         if (first > last) {
             return;
         }
-        if (!call.reserve((int) (last - first + 1))) {
+        if (!call.tryReserveResults((int) (last - first + 1))) {
             throw call.error("stack overflow (string slice too long)");
         }
         for (int i = (int) first; i <= last; i++) {
@@ -64,7 +64,7 @@ public final class StringLibrary {
         }
     }
 
-    private static void characters(HostCall call) {
+    private static void fromByteValues(HostCall call) {
         var text = new ByteText(call.run(), call.count());
         for (int i = 1; i <= call.count(); i++) {
             int c = call.int32(i);
@@ -82,10 +82,10 @@ public final class StringLibrary {
         if (call.function(1) instanceof HostFunction) {
             throw call.error("unable to dump given function");
         }
-        call.push(call.run().string("\033Lua"));
+        call.push(call.run().newString("\033Lua"));
     }
 
-    private static void mapBytes(HostCall call, int from, int to, int shift) {
+    private static void shiftByteRange(HostCall call, int from, int to, int shift) {
         byte[] source = call.string(1).bytes();
         var text = new ByteText(call.run(), source.length);
         for (byte c : source) {
@@ -123,8 +123,8 @@ public final class StringLibrary {
     private static void sub(HostCall call) {
         var string = call.string(1);
         long length = string.length();
-        long first = Math.max(position(call.integer(2), length), 1);
-        long last = Math.min(position(call.integer(3, -1), length), length);
+        long first = Math.max(absolutePosition(call.integer(2), length), 1);
+        long last = Math.min(absolutePosition(call.integer(3, -1), length), length);
         if (first > last) {
             call.push(LuaString.EMPTY);
             return;
@@ -135,7 +135,7 @@ public final class StringLibrary {
 
     /// Creates an error from a message in Latin-1 (one character for each byte), so that the text need not be valid
     /// UTF-8.
-    static LuaError latinError(HostCall call, String message) {
+    static LuaError latin1Error(HostCall call, String message) {
         return call.error(LuaString.wrap(message.getBytes(StandardCharsets.ISO_8859_1)));
     }
 }

@@ -12,26 +12,26 @@ final class StructFormat {
 
     private final HostCall call;
     private final byte[] format;
-    private final int end;
-    private int at;
+    private final int formatLength;
+    private int position;
     private int alignment = 1;
     private boolean isBigEndian;
     private char option;
-    private int size;
+    private int optionBytes;
 
     StructFormat(HostCall call, byte[] format) {
         this.call = call;
         this.format = format;
-        this.end = LuaPattern.lengthOfText(format);
+        this.formatLength = LuaPattern.lengthUntilZeroByte(format);
     }
 
     /// Reads the next option and its size. Returns false at the end.
-    boolean next() {
-        if (at == end) {
+    boolean nextOption() {
+        if (position == formatLength) {
             return false;
         }
-        option = (char) (format[at++] & 0xff);
-        size = readSize();
+        option = (char) (format[position++] & 0xff);
+        optionBytes = readSize();
         return true;
     }
 
@@ -40,8 +40,8 @@ final class StructFormat {
     }
 
     /// Size of the option in bytes: 0 if the format does not determine it, and for options of byte order and alignment.
-    int size() {
-        return size;
+    int optionBytes() {
+        return optionBytes;
     }
 
     boolean isBigEndian() {
@@ -54,9 +54,9 @@ final class StructFormat {
             case 'H', 'h' -> 2;
             case 'L', 'l', 'T', 'd' -> 8;
             case 'f' -> 4;
-            case 'c' -> number(1);
+            case 'c' -> readNumber(1);
             case 'i', 'I' -> {
-                int bytes = number(DEFAULT_INTEGER_BYTES);
+                int bytes = readNumber(DEFAULT_INTEGER_BYTES);
                 if (bytes > INTEGER_BYTES_MAX) {
                     throw call.error("integral size " + bytes + " is larger than limit of " + INTEGER_BYTES_MAX);
                 }
@@ -66,13 +66,13 @@ final class StructFormat {
         };
     }
 
-    private int number(int otherwise) {
-        if (!isDigit()) {
-            return otherwise;
+    private int readNumber(int defaultValue) {
+        if (!isAtDigit()) {
+            return defaultValue;
         }
         long value = 0;
-        while (isDigit()) {
-            value = value * 10 + format[at++] - '0';
+        while (isAtDigit()) {
+            value = value * 10 + format[position++] - '0';
             if (value > Integer.MAX_VALUE) {
                 throw call.error("integral size overflow");
             }
@@ -80,16 +80,16 @@ final class StructFormat {
         return (int) value;
     }
 
-    private boolean isDigit() {
-        return at < end && format[at] >= '0' && format[at] <= '9';
+    private boolean isAtDigit() {
+        return position < formatLength && format[position] >= '0' && format[position] <= '9';
     }
 
     /// Number of zero bytes before the option at a position.
-    int padding(long position) {
-        if (size == 0 || option == 'c') {
+    int paddingBytes(long position) {
+        if (optionBytes == 0 || option == 'c') {
             return 0;
         }
-        int unit = Math.min(size, alignment);
+        int unit = Math.min(optionBytes, alignment);
         return (unit - (int) (position & (unit - 1))) & (unit - 1);
     }
 
@@ -100,7 +100,7 @@ final class StructFormat {
             case '>' -> isBigEndian = true;
             case '<' -> isBigEndian = false;
             case '!' -> {
-                int newAlignment = number(DEFAULT_ALIGNMENT);
+                int newAlignment = readNumber(DEFAULT_ALIGNMENT);
                 if (Integer.bitCount(newAlignment) != 1) {
                     throw call.error("alignment " + newAlignment + " is not a power of 2");
                 }

@@ -23,20 +23,20 @@ public final class StructLibrary {
         var text = new ByteText(call.run());
         int argument = 2;
         long total = 0;
-        while (format.next()) {
-            int size = format.size();
-            int padding = format.padding(total);
+        while (format.nextOption()) {
+            int size = format.optionBytes();
+            int padding = format.paddingBytes(total);
             text.fill(0, padding);
             switch (format.option()) {
                 case 'b', 'B', 'h', 'H', 'l', 'L', 'T', 'i', 'I' ->
-                    text.addInteger(toInteger(number(call, argument++)), size, format.isBigEndian());
+                    text.addInteger(toInteger(numberArgument(call, argument++)), size, format.isBigEndian());
                 case 'x' -> text.add(0);
                 case 'f' -> {
-                    int bits = Float.floatToRawIntBits((float) number(call, argument++));
+                    int bits = Float.floatToRawIntBits((float) numberArgument(call, argument++));
                     text.addInteger(bits, size, format.isBigEndian());
                 }
                 case 'd' -> {
-                    long bits = Double.doubleToRawLongBits(number(call, argument++));
+                    long bits = Double.doubleToRawLongBits(numberArgument(call, argument++));
                     text.addInteger(bits, size, format.isBigEndian());
                 }
                 case 'c', 's' -> {
@@ -59,7 +59,7 @@ public final class StructLibrary {
         call.push(text.toLuaString());
     }
 
-    private static double number(HostCall call, int argument) {
+    private static double numberArgument(HostCall call, int argument) {
         requireArgument(call, argument, "number");
         return call.number(argument);
     }
@@ -83,10 +83,10 @@ public final class StructLibrary {
             throw call.argumentError(3, "offset must be 1 or greater");
         }
         position--;
-        while (format.next()) {
-            position += format.padding(position);
-            check(call, data, position, format.size());
-            if (!call.reserve(2)) {
+        while (format.nextOption()) {
+            position += format.paddingBytes(position);
+            checkDataLength(call, data, position, format.optionBytes());
+            if (!call.tryReserveResults(2)) {
                 throw call.error("stack overflow (too many results)");
             }
             position += readOption(call, format, data, (int) position);
@@ -94,7 +94,7 @@ public final class StructLibrary {
         call.push((double) (position + 1));
     }
 
-    private static void check(HostCall call, LuaString data, long position, long size) {
+    private static void checkDataLength(HostCall call, LuaString data, long position, long size) {
         long last = data.length() - size;
         if (Long.compareUnsigned(size, data.length()) > 0 || Long.compareUnsigned(position, last) > 0) {
             throw call.argumentError(2, "data string too short");
@@ -103,18 +103,19 @@ public final class StructLibrary {
 
     /// Pushes the value of an option and returns its size in bytes.
     private static int readOption(HostCall call, StructFormat format, LuaString data, int at) {
-        int size = format.size();
+        int size = format.optionBytes();
         byte[] bytes = data.bytes();
         switch (format.option()) {
-            case 'b', 'h', 'l', 'i' -> call.push(signed(integer(bytes, at, size, format.isBigEndian()), size));
+            case 'b', 'h', 'l', 'i' -> call.push(signExtend(readInteger(bytes, at, size, format.isBigEndian()), size));
             case 'B', 'H', 'L', 'T', 'I' ->
-                call.push(LuaNumbers.toDouble(integer(bytes, at, size, format.isBigEndian())));
+                call.push(LuaNumbers.unsignedToDouble(readInteger(bytes, at, size, format.isBigEndian())));
             case 'x' -> {}
-            case 'f' -> call.push((double) Float.intBitsToFloat((int) integer(bytes, at, size, format.isBigEndian())));
-            case 'd' -> call.push(Double.longBitsToDouble(integer(bytes, at, size, format.isBigEndian())));
+            case 'f' ->
+                call.push((double) Float.intBitsToFloat((int) readInteger(bytes, at, size, format.isBigEndian())));
+            case 'd' -> call.push(Double.longBitsToDouble(readInteger(bytes, at, size, format.isBigEndian())));
             case 'c' -> {
                 if (size == 0) {
-                    size = previousNumber(call, data, at);
+                    size = popStringLength(call, data, at);
                 }
                 pushText(call, bytes, at, at + size);
             }
@@ -130,13 +131,13 @@ public final class StructLibrary {
 
     /// The length of the string for the option `c0`: pops the value that was read last, which the string replaces in
     /// the results.
-    private static int previousNumber(HostCall call, LuaString data, int at) {
+    private static int popStringLength(HostCall call, LuaString data, int at) {
         var value = call.resultCount() == 0 ? null : LuaNumbers.asNumber(call.pop());
         if (value == null) {
             throw call.error("format 'c0' needs a previous size");
         }
         long size = StringFormat.toUnsigned(value);
-        check(call, data, at, size);
+        checkDataLength(call, data, at, size);
         return (int) size;
     }
 
@@ -154,7 +155,7 @@ public final class StructLibrary {
         call.push(LuaString.copyOf(bytes, from, to));
     }
 
-    private static long integer(byte[] bytes, int at, int size, boolean isBigEndian) {
+    private static long readInteger(byte[] bytes, int at, int size, boolean isBigEndian) {
         long value = 0;
         for (int i = 0; i < size; i++) {
             value = value << 8 | (bytes[isBigEndian ? at + i : at + size - 1 - i] & 0xff);
@@ -164,7 +165,7 @@ public final class StructLibrary {
 
     /// Sign-extends an integer of `size` bytes. Above 8 bytes, the shift count wraps around as in the C library on
     /// x86-64.
-    private static double signed(long value, int size) {
+    private static double signExtend(long value, int size) {
         long mask = -1L << (size * 8 - 1);
         return (value & mask) != 0 ? value | mask : value;
     }
@@ -172,19 +173,19 @@ public final class StructLibrary {
     private static void size(HostCall call) {
         var format = new StructFormat(call, call.string(1).bytes());
         long position = 0;
-        while (format.next()) {
-            position += format.padding(position);
+        while (format.nextOption()) {
+            position += format.paddingBytes(position);
             char option = format.option();
             if (option == 's') {
                 throw call.argumentError(1, "option 's' has no fixed size");
             }
-            if (option == 'c' && format.size() == 0) {
+            if (option == 'c' && format.optionBytes() == 0) {
                 throw call.argumentError(1, "option 'c0' has no fixed size");
             }
             if (!isLetterOrDigit(option)) {
                 format.applyLayoutOption();
             }
-            position += format.size();
+            position += format.optionBytes();
         }
         call.push((double) position);
     }

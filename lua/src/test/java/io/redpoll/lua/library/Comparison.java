@@ -34,7 +34,7 @@ final class Comparison {
     }
 
     static List<String> onRedpoll(List<String> programs) {
-        var run = Scripts.run(LuaRun.MEMORY_MAX, bytes(programs));
+        var run = Scripts.run(LuaRun.DEFAULT_MEMORY_BYTES_MAX, bytes(programs));
         var results = Scripts.compile(SCRIPT).execute(run);
         var table = (LuaTable) Objects.requireNonNull(results[0]);
         return IntStream.rangeClosed(1, programs.size())

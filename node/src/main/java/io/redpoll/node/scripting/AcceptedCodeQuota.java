@@ -84,7 +84,7 @@ final class AcceptedCodeQuota implements MemoryQuota {
     }
 
     @Override
-    public boolean isPlentiful(long bytes) {
+    public boolean canGrantWithoutRecount(long bytes) {
         return ScriptQuota.isPlentiful(account, bytes) && MeasuredHeap.hasRoom(bytes);
     }
 

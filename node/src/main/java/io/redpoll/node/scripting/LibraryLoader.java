@@ -178,7 +178,7 @@ final class LibraryLoader {
         var run = engine.loadingRun(memoryMax, new HostFunction(this::register));
         var accepted = new AcceptedCodeQuota();
         if (isAccepted) {
-            run.limitBy(accepted, 0);
+            run.setQuota(accepted, 0);
         } else {
             engine.quota.begin(run);
         }
@@ -287,7 +287,7 @@ final class LibraryLoader {
         if (!isAccepted && entryBytes + bytes > Functions.HEAP_BYTES_MAX) {
             throw raise(call, "the functions' names and descriptions take too much memory");
         }
-        call.run().keep(body, bytes);
+        call.run().keepFunction(body, bytes);
         entryBytes += bytes;
         return new FunctionLibrary.Function(
                 new String(name.bytes(), StandardCharsets.ISO_8859_1), body, flags, description, new ScriptHistory());

@@ -17,7 +17,7 @@ final class LibraryMemory {
     LibraryMemory(List<LuaFunction> functions, long entryBytes) {
         this.functions = functions;
         this.entryBytes = entryBytes;
-        this.loadedBytes = entryBytes + LuaRun.memoryOf(functions, Functions.ACCEPTED_HEAP_BYTES_MAX);
+        this.loadedBytes = entryBytes + LuaRun.reachableBytesOf(functions, Functions.ACCEPTED_HEAP_BYTES_MAX);
         this.bytes = loadedBytes;
     }
 
@@ -51,7 +51,7 @@ final class LibraryMemory {
 
     /// Called before a function runs. It could otherwise hide memory in variables that only other functions reach.
     void countIn(LuaRun run) {
-        run.keepAll(functions);
+        run.setKeptFunctions(functions);
     }
 
     /// Called after a function has run.
@@ -65,7 +65,8 @@ final class LibraryMemory {
             return false;
         }
         uncountedBytes = 0;
-        bytes = Math.max(loadedBytes, entryBytes + LuaRun.memoryOf(functions, loadedBytes + Functions.HEAP_BYTES_MAX));
+        bytes = Math.max(
+                loadedBytes, entryBytes + LuaRun.reachableBytesOf(functions, loadedBytes + Functions.HEAP_BYTES_MAX));
         return true;
     }
 }

@@ -50,7 +50,7 @@ final class LuaReplyReader {
 
     private void hold(LuaRun run, long bytes) {
         heldBytes += bytes;
-        run.hold(bytes);
+        run.holdBytes(bytes);
     }
 
     private @Nullable Object value(LuaRun run) {

@@ -128,7 +128,7 @@ final class RedisLibrary {
             running.calls.run(arguments.slices(), count);
             return running.engine.replies.read(run, running.calls.reply());
         } catch (CommandException e) {
-            return LuaReplyReader.error(run, run.string(e.wire()));
+            return LuaReplyReader.error(run, run.newString(e.wire()));
         } finally {
             arguments.clear();
         }
@@ -136,7 +136,7 @@ final class RedisLibrary {
 
     private static LuaTable error(LuaRun run, String message) {
         var table = new LuaTable(run, 0, 1);
-        table.put(run, ERR, run.string("ERR " + message));
+        table.put(run, ERR, run.newString("ERR " + message));
         return table;
     }
 
@@ -183,7 +183,7 @@ final class RedisLibrary {
         }
         var text = call.run().asString(call.at(1));
         var hex = Sha1.hex(text == null ? new byte[0] : text.bytes());
-        call.push(call.run().string(hex.getBytes(StandardCharsets.US_ASCII)));
+        call.push(call.run().newString(hex.getBytes(StandardCharsets.US_ASCII)));
     }
 
     private static void errorReply(HostCall call) {
@@ -198,7 +198,7 @@ final class RedisLibrary {
         }
         var table = new LuaTable(call.run(), 0, 1);
         text = text.indexOf(' ') < 0 ? "ERR " + text : text;
-        table.put(call.run(), ERR, call.run().string(text.getBytes(StandardCharsets.ISO_8859_1)));
+        table.put(call.run(), ERR, call.run().newString(text.getBytes(StandardCharsets.ISO_8859_1)));
         call.push(table);
     }
 

@@ -28,7 +28,7 @@ final class Script {
         this.source = source;
         this.code = code;
         this.flags = flags;
-        this.bytes = OBJECT_BYTES + 2L * source.length() + code.bytes();
+        this.bytes = OBJECT_BYTES + 2L * source.length() + code.heapBytes();
     }
 
     /// Marks the script as used. Called before it runs.

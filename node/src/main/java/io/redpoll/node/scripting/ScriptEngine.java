@@ -73,8 +73,8 @@ final class ScriptEngine {
     /// @param name the SHA1 of the script, or the name of the function
     static String text(LuaError error, String name) {
         var text = new StringBuilder(message(error)).append(" script: ").append(name);
-        if (error.source() != null) {
-            text.append(", on ").append(error.source()).append(':').append(error.line());
+        if (error.chunkName() != null) {
+            text.append(", on ").append(error.chunkName()).append(':').append(error.line());
         }
         return text.append('.').toString();
     }

@@ -85,7 +85,7 @@ final class ScriptQuota implements MemoryQuota {
 
     /// Limits a run until [#end()].
     void begin(LuaRun run) {
-        run.limitBy(this, FREE_BYTES);
+        run.setQuota(this, FREE_BYTES);
     }
 
     void end() {
@@ -126,7 +126,7 @@ final class ScriptQuota implements MemoryQuota {
     }
 
     @Override
-    public boolean isPlentiful(long bytes) {
+    public boolean canGrantWithoutRecount(long bytes) {
         return isPlentiful(account, bytes);
     }
 

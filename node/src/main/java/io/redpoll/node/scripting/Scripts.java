@@ -117,7 +117,7 @@ public final class Scripts implements AutoCloseable {
         var script = new RunningScript(engine, run, calls, name, body.isFunction(), call, holdsAllSlots);
         run.attach(script);
         if (acceptedQuota != null) {
-            run.limitBy(acceptedQuota, ScriptQuota.FREE_BYTES);
+            run.setQuota(acceptedQuota, ScriptQuota.FREE_BYTES);
         } else if (!call.isFromServer()) {
             engine.quota.begin(run);
         }
