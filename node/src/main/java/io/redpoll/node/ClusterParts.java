@@ -117,27 +117,28 @@ final class ClusterParts implements AutoCloseable {
         slotImports = new SlotImports(state, peers, clock);
         control.onMap(slotImports::mapChanged);
         bus = new Bus(state::slots, peers);
-        config.follow(
+        config.subscribe(
                 ExternalAccessConfig::of,
                 next -> control.announce(self -> NodeAnnouncement.withClientAddress(self, next)));
-        config.follow(
+        config.subscribe(
                 ClusterConfig::announcedTimeoutMs,
                 next -> control.announce(
                         self -> self.toBuilder().setNodeTimeoutMs(next).build()));
-        config.follow(
+        config.subscribe(
                 ClusterConfig::availabilityZone,
                 next -> control.announce(
                         self -> self.toBuilder().setAvailabilityZone(next).build()));
-        config.follow(
+        config.subscribe(
                 now -> ClusterConfig.of(now).announceHostname(),
                 next -> control.announce(
                         self -> self.toBuilder().setHostname(next).build()));
-        state.configure(config.follow(ClusterDownConfig::of, next -> {
+        state.configure(config.subscribe(ClusterDownConfig::of, next -> {
             state.configure(next);
             keyWaits.redirectAll();
         }));
-        counters.countSlots(config.follow(RebalanceConfig::of, next -> counters.countSlots(next.needsCost()))
-                .needsCost());
+        counters.setSlotCounting(
+                config.subscribe(RebalanceConfig::of, next -> counters.setSlotCounting(next.needsSlotCosts()))
+                        .needsSlotCosts());
     }
 
     /// Passes each new cluster map to the parts that depend on the role or on the slots.
@@ -204,7 +205,7 @@ final class ClusterParts implements AutoCloseable {
                         slotOwnership,
                         keyspace,
                         counters,
-                        () -> RebalanceConfig.of(config).isCostShown()),
+                        () -> RebalanceConfig.of(config).isSlotStatsEnabled()),
                 new SlotMigrationCommands(state, slotMigrations),
                 new SlotImportCommands(state, slotImports, slotMigrations),
                 new TopologyCommands(state, control, meetService, returningSlots, readiness));
@@ -225,7 +226,7 @@ final class ClusterParts implements AutoCloseable {
 
             @Override
             public boolean admitsNodes(List<String> lines) {
-                return rights.admitMember(lines, ClusterConfig.login(config));
+                return rights.admitMember(lines, ClusterConfig.peerLogin(config));
             }
         };
     }

@@ -4,7 +4,8 @@ import io.redpoll.node.config.ProcessMemoryLimit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
-/// The memory limit of the process for one value of `maxmemory`: see [ProcessMemoryLimit#bytesFor(long, long)].
+/// The memory limit of the process for one value of `maxmemory`: see
+/// [ProcessMemoryLimit#effectiveLimitBytes(long, long)].
 ///
 /// Data above `maxmemory` raises the limit only if it cannot be refused. Otherwise, writes that `maxmemory` does not
 /// stop would raise their own limit. Used by one thread at a time.
@@ -30,6 +31,6 @@ final class DerivedMemoryLimit implements LongSupplier {
         long bytes = dataBytes.getAsLong();
         acceptedBytes = isAccepting || wasAccepting ? bytes : Math.min(acceptedBytes, bytes);
         wasAccepting = isAccepting;
-        return ProcessMemoryLimit.ofProcess().bytesFor(maxmemoryBytes, acceptedBytes);
+        return ProcessMemoryLimit.ofProcess().effectiveLimitBytes(maxmemoryBytes, acceptedBytes);
     }
 }

@@ -60,7 +60,7 @@ public final class Main {
                 System.out.println(INFORMATION.get(words.getFirst()));
                 return;
             }
-            var input = ConfigLines.readsInput(words) ? System.in.readAllBytes() : new byte[0];
+            var input = ConfigLines.readsStdin(words) ? System.in.readAllBytes() : new byte[0];
             var config = NodeDirectives.read(words, new String(input, StandardCharsets.UTF_8), System.getenv());
             var systemd = ServiceManager.of(ProcessConfig.of(config).supervised());
             if (!ProcessConfig.of(config).isDaemon() || systemd.isNotifyingSystemd()) {
@@ -91,10 +91,10 @@ public final class Main {
         var settings = ProcessConfig.of(config);
         var role = new AtomicReference<Supplier<Character>>(() -> RedisLogFormatter.BEFORE_START);
         Supplier<Character> roleNow = () -> role.get().get();
-        RedisLogFormatter.install(lines(roleNow, settings), settings.logLevel().lowest(), settings.logFile());
-        config.follow(ProcessConfig::of, next -> {
-            RedisLogFormatter.level(next.logLevel().lowest());
-            RedisLogFormatter.change(lines(roleNow, next));
+        RedisLogFormatter.install(lines(roleNow, settings), settings.logLevel().lowestJavaLevel(), settings.logFile());
+        config.subscribe(ProcessConfig::of, next -> {
+            RedisLogFormatter.setLogLevel(next.logLevel().lowestJavaLevel());
+            RedisLogFormatter.replaceFormatter(lines(roleNow, next));
         });
         logStart(config);
         char first = isReplica(config) ? RedisLogFormatter.REPLICA : RedisLogFormatter.MASTER;
@@ -105,18 +105,18 @@ public final class Main {
                     "supervised {0} has no effect: systemd has not started this process",
                     settings.supervised());
         }
-        for (var name : config.withoutEffect()) {
+        for (var name : config.ignoredDirectives()) {
             LOG.log(Level.WARNING, "The directive {0} has no effect here", name);
         }
         ProcessMemoryLimit.ofProcess()
-                .warning(KeyspaceDirectives.maxmemoryBytes(config))
+                .configurationWarning(KeyspaceDirectives.maxmemoryBytes(config))
                 .ifPresent(LOG::warning);
         var slab = new Slab();
         var acceptsAllData = new AtomicReference<BooleanSupplier>(() -> true);
         limitMemory(config, slab, () -> acceptsAllData.get().getAsBoolean());
         long acceptedBytes = ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
         Swap.PROCESS.enable(
-                new Swap.Settings(() -> SnapshotConfig.of(config).directory(), slab::reserved, acceptedBytes));
+                new Swap.Settings(() -> SnapshotConfig.of(config).directory(), slab::reservedBytes, acceptedBytes));
         var node = new Node(config, slab);
         systemd.startReporting(node::progress, node::isAlive);
         node.shutdown().onEnd(systemd::reportStopping);
@@ -133,13 +133,13 @@ public final class Main {
     }
 
     private static void limitMemory(Config config, Slab slab, BooleanSupplier acceptsAllData) {
-        Consumer<Long> limit = maxmemoryBytes ->
-                MemoryCeiling.PROCESS.setLimit(new DerivedMemoryLimit(maxmemoryBytes, slab::reserved, acceptsAllData));
-        limit.accept(config.follow(KeyspaceDirectives::maxmemoryBytes, limit::accept));
+        Consumer<Long> limit = maxmemoryBytes -> MemoryCeiling.PROCESS.setLimit(
+                new DerivedMemoryLimit(maxmemoryBytes, slab::reservedBytes, acceptsAllData));
+        limit.accept(config.subscribe(KeyspaceDirectives::maxmemoryBytes, limit::accept));
     }
 
     private static RedisLogFormatter lines(Supplier<Character> role, ProcessConfig settings) {
-        return new RedisLogFormatter(role, settings.logFormat(), settings.logTimestamps());
+        return new RedisLogFormatter(role, settings.logFormat(), settings.logTimestampFormat());
     }
 
     private static void logStart(Config config) {
@@ -163,13 +163,13 @@ public final class Main {
     private static void handleSignals(GracefulShutdown shutdown, Config config) {
         Signals.handle(
                 "TERM",
-                () -> shutdown.onSignal("SIGTERM", ProcessConfig.of(config).onSigterm()));
+                () -> shutdown.onSignal("SIGTERM", ProcessConfig.of(config).sigtermFlags()));
         Signals.handle("INT", () -> {
             if (shutdown.isInProgress()) {
                 LOG.log(Level.WARNING, "Received a second SIGINT: exiting now, without saving");
                 Runtime.getRuntime().halt(1);
             }
-            shutdown.onSignal("SIGINT", ProcessConfig.of(config).onSigint());
+            shutdown.onSignal("SIGINT", ProcessConfig.of(config).sigintFlags());
         });
         Signals.handle("HUP", () -> {});
     }

@@ -27,14 +27,14 @@ final class MaintenanceParts {
                 observers.all,
                 dispatch.evictions,
                 MonotonicClock.SYSTEM);
-        core.config().follow(KeyspaceDirectives::maxmemoryBytes, next -> expirer.wake());
+        core.config().subscribe(KeyspaceDirectives::maxmemoryBytes, next -> expirer.wake());
         defragmenter = new Defragmenter(
                 core.keyspace(),
                 storage.slab,
                 storage.keyspaceConfig,
                 releaseCachedBlocks,
                 observers.tracking::defragment);
-        core.counters().atReset(defragmenter::resetStatistics);
-        core.counters().atReset(core.keyspace()::resetReclaimed);
+        core.counters().addResetListener(defragmenter::resetStatistics);
+        core.counters().addResetListener(core.keyspace()::resetReclaimed);
     }
 }

@@ -46,8 +46,8 @@ final class MonitoringParts implements AutoCloseable {
         }
         SslContext https = null;
         if (metricsConfig.isEncrypted()) {
-            https = HttpsContext.of(config.follow(TlsDirectives::of, TlsDirectives::checkHttps));
-            config.checkRewrite(next -> TlsDirectives.checkHttps(TlsDirectives.of(next)));
+            https = HttpsContext.of(config.subscribe(TlsDirectives::of, TlsDirectives::checkHttps));
+            config.addRewriteCheck(next -> TlsDirectives.checkHttps(TlsDirectives.of(next)));
         }
         var metrics = new MetricsPage();
         metrics.add(new InfoMetrics(this::infoLines));

@@ -113,7 +113,7 @@ public final class Node implements AutoCloseable {
         shutdown = newShutdown();
 
         health = new NodeHealth(state, member, shutdown, loops);
-        dispatch.logs.configure(config.follow(MonitoringConfig::of, dispatch.logs::configure));
+        dispatch.logs.configure(config.subscribe(MonitoringConfig::of, dispatch.logs::configure));
         var info = new InfoParts(
                 core,
                 peers,
@@ -167,7 +167,7 @@ public final class Node implements AutoCloseable {
         var state = new ServingState(ClusterConfig.of(config).isEnabled(), nodeId);
         state.restrict(ServingState.LOADING | ServingState.REPLICA);
         state.preferredEndpoint(
-                config.follow(ClusterConfig::of, next -> state.preferredEndpoint(next.preferredEndpoint()))
+                config.subscribe(ClusterConfig::of, next -> state.preferredEndpoint(next.preferredEndpoint()))
                         .preferredEndpoint());
         return state;
     }
@@ -193,19 +193,19 @@ public final class Node implements AutoCloseable {
     public void start() throws IOException {
         var serverConfig = ServerConfig.of(config);
         try {
-            TlsDirectives.follow(config, peers.tls);
+            TlsDirectives.configureAndSubscribe(config, peers.tls);
         } catch (ConfigException e) {
             throw new IOException(e.reason(), e);
         }
         member.prepare();
         server.listen(serverConfig);
-        config.checkRewrite(next -> server.checkNextStart(ServerConfig.of(next), serverConfig));
-        config.checkRewrite(next -> TlsDirectives.checkNextStart(next, peers.tls));
+        config.addRewriteCheck(next -> server.checkNextStart(ServerConfig.of(next), serverConfig));
+        config.addRewriteCheck(next -> TlsDirectives.checkNextStart(next, peers.tls));
         if (state.isClusterEnabled()) {
             var external = ExternalAccessConfig.of(config);
             server.listenExternal(serverConfig.bind(), external.port(), external.tlsPort(), serverConfig.tcpBacklog());
         }
-        config.follow(ServerConfig::of, this::move);
+        config.subscribe(ServerConfig::of, this::move);
         if (monitoring.listen()) {
             periodicTasks.quick.add(loops::submitProbes);
         }

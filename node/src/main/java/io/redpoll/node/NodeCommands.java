@@ -103,7 +103,7 @@ final class NodeCommands {
                 new LatencyCommands(dispatch.logs.latency, core.counters(), core.clock(), core.commands()),
                 new MemoryCommands(info.memory, keyspace, maintenance.defragmenter),
                 new DebugCommands(
-                        () -> SecurityConfig.of(config).debugCommand(),
+                        () -> SecurityConfig.of(config).debugCommandAccess(),
                         keyspace,
                         dispatch.internalClients,
                         dispatch.scriptsMayDebug,
@@ -112,7 +112,7 @@ final class NodeCommands {
                 new ConfigCommands(config, core.counters()::reset),
                 new MigrateCommands(replication.migrator, state::masterPeriod)));
         families.addAll(replication.member.commands(
-                master -> ReplicationConfig.note(config, () -> master),
+                master -> ReplicationConfig.recordMaster(config, () -> master),
                 cluster == null ? null : cluster.control(),
                 cluster == null ? otherKeys -> null : cluster::deleteOldCopies));
         families.addAll(persistence.commands());

@@ -89,6 +89,6 @@ final class NodeMetrics implements MultiCollector {
         scrape.add(
                 "redis_last_slow_execution_duration_seconds",
                 "Seconds that the last command in SLOWLOG took.",
-                last.isEmpty() ? 0 : last.getFirst().amount() / 1e6);
+                last.isEmpty() ? 0 : last.getFirst().durationUsOrBytes() / 1e6);
     }
 }

@@ -24,7 +24,7 @@ final class ObserverParts {
                 storage.slab,
                 () -> pubSubConfig.get().trackedKeysMax(),
                 storage.keyspaceConfig::maxmemoryBytes);
-        pubSubConfig.set(core.config().follow(PubSubConfig::of, next -> {
+        pubSubConfig.set(core.config().subscribe(PubSubConfig::of, next -> {
             pubSubConfig.set(next);
             notifications.publish(next.events());
             tracking.shrink();

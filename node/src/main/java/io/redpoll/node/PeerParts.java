@@ -20,7 +20,7 @@ final class PeerParts {
     final WatchingSentinels sentinels;
 
     PeerParts(Config config) {
-        channels = new PeerChannels(() -> ClusterConfig.login(config), tls::outgoingContext);
+        channels = new PeerChannels(() -> ClusterConfig.peerLogin(config), tls::outgoingContext);
         sentinels = new WatchingSentinels(MonotonicClock.SYSTEM);
     }
 }

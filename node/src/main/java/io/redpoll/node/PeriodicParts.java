@@ -31,8 +31,8 @@ final class PeriodicParts implements AutoCloseable {
             AclParts acl) {
         var member = replication.member;
         var control = cluster == null ? null : cluster.control();
-        LongSupplier operations = () ->
-                core.counters().sum(loop -> loop.commands) + core.keyspace().changes();
+        LongSupplier operations = () -> core.counters().sumOverLoops(loop -> loop.commandsRun)
+                + core.keyspace().changes();
         blocking = new PeriodicTasks(blockingTimer, operations);
         blocking.add(persistence.rewriter()::requestIfDue);
         blocking.add(persistence.saver()::beginIfDue);
@@ -47,7 +47,7 @@ final class PeriodicParts implements AutoCloseable {
         }
 
         quick = new PeriodicTasks(core.timer(), operations);
-        quick.add(() -> core.journal().trim(MonotonicClock.SYSTEM.nowNs()));
+        quick.add(() -> core.journal().trimMemory(MonotonicClock.SYSTEM.nowNs()));
         quick.add(info.stats::sample);
         quick.add(info.memory::sample);
         quick.add(maintenance.defragmenter::wakeIfDue);

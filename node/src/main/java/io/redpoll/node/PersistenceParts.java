@@ -63,7 +63,7 @@ final class PersistenceParts implements AutoCloseable {
                 storage.identity::shardId,
                 JournalDirectives.of(config),
                 () -> SnapshotConfig.of(config),
-                new TimedDisk(disk, dispatch.logs.latency, () -> journal.fsync() == JournalConfig.Fsync.ALWAYS),
+                new TimedDisk(disk, dispatch.logs.latency, () -> journal.fsyncPolicy() == JournalConfig.Fsync.ALWAYS),
                 state,
                 keyspace,
                 journal,
@@ -96,14 +96,14 @@ final class PersistenceParts implements AutoCloseable {
                 state,
                 recovery.missingWrites()::isDataLost);
         space = new DiskSpace(() -> JournalDirectives.of(config).directory(), MonotonicClock.SYSTEM);
-        config.follow(SnapshotConfig::of, next -> saver.updateWriteRestriction());
-        config.follow(JournalDirectives::of, next -> {
+        config.subscribe(SnapshotConfig::of, next -> saver.updateWriteRestriction());
+        config.subscribe(JournalDirectives::of, next -> {
             journal.configure(next);
             recovery.file().configure(next);
             reserve.configure(next);
             rewriter.requestIfDue();
         });
-        config.checkRewrite(_ -> recovery.file().requireFileInDirectory());
+        config.addRewriteCheck(_ -> recovery.file().requireFileInDirectory());
     }
 
     /// Reserves disk space. Called after loading, which may need the space itself, and before the first write.

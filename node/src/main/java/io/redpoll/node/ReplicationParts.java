@@ -71,9 +71,10 @@ final class ReplicationParts {
                 core.timer(),
                 peers.sentinels,
                 () -> core.state().slots().shardOfNode(identity.nodeId()) != null || !peers.sentinels.isEmpty());
-        member.onRoleSaved(master -> Thread.startVirtualThread(() -> ReplicationConfig.note(config, master)));
-        config.afterRewrite(_ -> member.configurationRewritten(ReplicationConfig.isMasterSetOutsideFile(config)));
-        member.requireLease(config.follow(now -> ClusterConfig.of(now).nodeTimeoutMs() > 0, member::requireLease));
+        member.onRoleSaved(master -> Thread.startVirtualThread(() -> ReplicationConfig.recordMaster(config, master)));
+        config.addAfterRewriteTask(
+                _ -> member.configurationRewritten(ReplicationConfig.isMasterSetOutsideFile(config)));
+        member.requireLease(config.subscribe(now -> ClusterConfig.of(now).nodeTimeoutMs() > 0, member::requireLease));
         migrator = new KeyMigrator(
                 core.state(),
                 dispatch.keysInTransit,
@@ -81,9 +82,9 @@ final class ReplicationParts {
                 peers.channels,
                 peers.tls,
                 core.timer());
-        config.follow(ReplicationConfig::of, next -> member.applyServingLimits());
-        member.configure(config.follow(StrictConfig::of, next -> {
-            next.check();
+        config.subscribe(ReplicationConfig::of, next -> member.applyServingLimits());
+        member.configure(config.subscribe(StrictConfig::of, next -> {
+            next.checkCombinations();
             member.configure(next);
         }));
         broadcast = member.broadcast();

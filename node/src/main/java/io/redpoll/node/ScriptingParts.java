@@ -28,7 +28,7 @@ final class ScriptingParts implements AutoCloseable {
         scripts = new Scripts(
                 longCommands,
                 timer,
-                () -> ScriptConfig.of(config).busyReplyMs(),
+                () -> ScriptConfig.of(config).busyReplyThresholdMs(),
                 ServerConfig.dialect(config).redisVersion());
         cache = new ScriptCache(core.counters().evictedScripts);
         LongSupplier memoryBytesMax = () -> ScriptConfig.of(config).memoryBytesMax();

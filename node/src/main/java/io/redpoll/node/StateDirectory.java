@@ -51,7 +51,7 @@ final class StateDirectory implements AutoCloseable {
         var directory = JournalDirectives.of(config).directory();
         int port = ServerConfig.of(config).port();
         if (ClusterConfig.of(config).isEnabled()) {
-            var opened = lock(directory.resolve(ClusterConfig.subdirectory(config)), port);
+            var opened = lock(directory.resolve(ClusterConfig.stateSubdirectory(config)), port);
             if (opened == null) {
                 throw new IOException(
                         "Sorry, the cluster configuration file %s is already used by a different Redis Cluster node. Please make sure that different nodes use different cluster configuration files, or another dir."

@@ -36,7 +36,7 @@ final class StorageParts {
     /// @throws IOException if the node's directory cannot be used
     StorageParts(Config config, Disk device, Slab slab, Clock clock) throws IOException {
         this.slab = slab;
-        keyspaceConfig = KeyspaceDirectives.follow(config);
+        keyspaceConfig = KeyspaceDirectives.createLiveConfig(config);
         keyspace = new Keyspace(keyspaceConfig, slab, clock);
         var journalConfig = JournalDirectives.of(config);
         journal = new Journal(journalConfig);

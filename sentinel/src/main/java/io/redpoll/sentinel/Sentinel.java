@@ -87,7 +87,7 @@ public final class Sentinel implements AutoCloseable {
         } catch (TlsException wrong) {
             throw new IOException(wrong.getMessage(), wrong);
         }
-        log.configure(config.directives().config().follow(ProcessConfig::of, log::configure));
+        log.configure(config.directives().config().subscribe(ProcessConfig::of, log::configure));
         var events = new Events(log);
         monitoring = monitoring(config.metrics(), loops, log);
         var id = Identity.of(config.directory(), config.id());

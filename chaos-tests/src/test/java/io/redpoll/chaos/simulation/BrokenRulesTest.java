@@ -64,7 +64,8 @@ class BrokenRulesTest {
 
     /// The position after the record that begins an epoch.
     private static long endOfNoOp(EpochTable.Start start) {
-        return start.offset() + Frame.sizeOf(Long.BYTES + start.coordinator().length());
+        return start.offset()
+                + Frame.sizeForPayload(Long.BYTES + start.coordinator().length());
     }
 
     @Test

@@ -95,7 +95,12 @@ final class Machine implements MonotonicClock {
 
     void strictReplicas(int replicas) {
         strict = new StrictConfig(
-                strict.mode(), replicas, strict.durability(), strict.reads(), strict.hasFile(), strict.isEvicting());
+                strict.mode(),
+                replicas,
+                strict.durability(),
+                strict.readMode(),
+                strict.isAppendOnly(),
+                strict.isEvicting());
     }
 
     ClusterMap map() {

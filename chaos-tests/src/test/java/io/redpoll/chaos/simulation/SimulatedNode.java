@@ -126,7 +126,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         journal = new Journal(CONFIG);
         try {
             loaded = load(data);
-            journal.resetTo(loaded.end(), loaded.epochs());
+            journal.resetTo(loaded.endPosition(), loaded.epochs());
             writer = newWriter(loaded);
         } catch (IOException e) {
             journal.close();
@@ -142,7 +142,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         assignment = new ShardAssignment(role, this);
 
         quorum.voters(nodeId -> assignment.isVoter(state.slots(), nodeId) && agreement.isCounted(nodeId));
-        journal.file().onDurable(position -> onDurable());
+        journal.file().addDurableListener(position -> onDurable());
     }
 
     private AofLoadResult load(SimulatedDataset into) throws IOException {
@@ -162,7 +162,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     private AofWriter newWriter(AofLoadResult from) throws IOException {
-        return AofWriter.unstarted(journal, CONFIG, machine.disk(), () -> 0, from, failure -> {});
+        return AofWriter.createUnstarted(journal, CONFIG, machine.disk(), () -> 0, from, failure -> {});
     }
 
     void start() throws IOException {
@@ -455,7 +455,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
             isWriting = true;
             machine.after(this, machine.world.microseconds(50, 1_500), () -> {
                 isWriting = false;
-                boolean isMore = writer.work();
+                boolean isMore = writer.writePendingRecords();
                 if (isMore) {
                     write();
                 }
@@ -592,9 +592,9 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         journal.appendFrames(offset, buffer, frames.length);
         for (int at = 0; at < frames.length; at += Frame.size(buffer + at)) {
             long frame = buffer + at;
-            if ((Frame.flags(frame) & (Frame.EPOCH | Frame.NOOP)) == 0) {
-                var text = new byte[Frame.length(frame)];
-                Memory.copy(Frame.payload(frame), text, 0, text.length);
+            if ((Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0) {
+                var text = new byte[Frame.payloadLength(frame)];
+                Memory.copy(Frame.payloadAddress(frame), text, 0, text.length);
                 data.runAll(new String(text, StandardCharsets.ISO_8859_1));
             }
         }
@@ -609,7 +609,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         journal.activate();
         var begun = new Base(writer.begin(false), commands);
         base = begun;
-        boolean ignored = writer.work(); // begins a file after the new base
+        boolean ignored = writer.writePendingRecords(); // begins a file after the new base
         machine.after(this, machine.world.microseconds(100, 20_000), () -> complete(begun));
     }
 
@@ -619,7 +619,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
             return;
         }
         base = null;
-        begun.rewrite().base().write(ByteBuffer.wrap(begun.commands().getBytes(StandardCharsets.ISO_8859_1)));
+        begun.rewrite().baseChannel().write(ByteBuffer.wrap(begun.commands().getBytes(StandardCharsets.ISO_8859_1)));
         begun.rewrite().commit();
         write();
     }
@@ -641,7 +641,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         writer.close();
         boolean isCut = true;
         try {
-            var ignored = new AofRollback(CONFIG, machine.disk()).cut(position);
+            var ignored = new AofRollback(CONFIG, machine.disk()).truncateAt(position);
         } catch (JournalException beforeTheIncrements) {
             isCut = false;
         }
@@ -649,7 +649,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         var left = load(before);
         if (isCut) {
             data = before;
-            journal.resetTo(left.end(), left.epochs());
+            journal.resetTo(left.endPosition(), left.epochs());
         }
         writer = newWriter(left);
         return isCut && journal.end() == position;

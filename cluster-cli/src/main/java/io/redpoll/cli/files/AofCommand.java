@@ -64,9 +64,9 @@ public final class AofCommand {
             var json = Json.object()
                     .put("sound", found.problems().isEmpty())
                     .put("keysInBase", base.contents.keys())
-                    .put("commands", found.commands())
-                    .put("increments", found.increments())
-                    .put("epoch", found.epoch())
+                    .put("commands", found.commandCount())
+                    .put("increments", found.incrementCount())
+                    .put("epoch", found.lastEpoch())
                     .put("verifiedEnd", found.verifiedEnd())
                     .put("edited", found.isEdited())
                     .put("tornBytes", found.tornBytes());
@@ -78,12 +78,12 @@ public final class AofCommand {
             terminal.line("%s %s: %s keys in the base, %s commands in %d increments, up to position %d of epoch %d"
                     .formatted(
                             found.problems().isEmpty() ? terminal.styled(Style.GOOD, "[OK]") : "Read",
-                            config.path(),
+                            config.appendDirectoryPath(),
                             Terminal.figure(base.contents.keys()),
-                            Terminal.figure(found.commands()),
-                            found.increments(),
+                            Terminal.figure(found.commandCount()),
+                            found.incrementCount(),
                             found.verifiedEnd(),
-                            found.epoch()));
+                            found.lastEpoch()));
         }
         return found.problems().isEmpty() ? 0 : 1;
     }
@@ -102,7 +102,7 @@ public final class AofCommand {
             var ok = terminal.styled(Style.GOOD, "[OK]");
             accepted.forEach(file -> terminal.line("%s %s is accepted as it is now".formatted(ok, file)));
             if (accepted.isEmpty()) {
-                terminal.line("%s %s has no changes to accept".formatted(ok, config.path()));
+                terminal.line("%s %s has no changes to accept".formatted(ok, config.appendDirectoryPath()));
             }
             return 0;
         } catch (IOException e) {
@@ -140,14 +140,17 @@ public final class AofCommand {
             @Parameters(paramLabel = "DIR", description = PATH) Path path) {
         var from = LogDirectory.at(path);
         var copy = new AofTruncatedCopy(
-                from, JournalConfig.defaults(to, from.appendDirectory(), from.appendFile()), Disk.system(), new Base());
+                from,
+                JournalConfig.defaults(to, from.appendDirectoryName(), from.appendFileName()),
+                Disk.system(),
+                new Base());
         var result = writeCopy(copy, at);
         terminal.line("%s %s has everything before position %d: a base and %s commands%s"
                 .formatted(
                         terminal.styled(Style.GOOD, "[OK]"),
                         to,
-                        result.end(),
-                        Terminal.figure(result.commands()),
+                        result.endPosition(),
+                        Terminal.figure(result.commandCount()),
                         result.isWhole() ? "; nothing was left out" : ""));
         return 0;
     }
@@ -163,7 +166,7 @@ public final class AofCommand {
     private static AofTruncatedCopy.Made writeCopy(AofTruncatedCopy copy, String at) {
         Long second = second(at);
         try {
-            return second == null ? copy.upTo(offset(at)) : copy.upToSecond(second);
+            return second == null ? copy.copyUpToPosition(offset(at)) : copy.copyUpToSecond(second);
         } catch (IOException e) {
             throw new OperatorException(String.valueOf(e.getMessage()));
         }

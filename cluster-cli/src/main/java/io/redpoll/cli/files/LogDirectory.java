@@ -21,7 +21,7 @@ final class LogDirectory {
         }
         var manifests = manifests(path);
         if (manifests.isEmpty()) {
-            manifests = manifests(JournalConfig.defaults(path).path());
+            manifests = manifests(JournalConfig.defaults(path).appendDirectoryPath());
         }
         if (manifests.size() != 1) {
             throw new OperatorException("%s has %s: name the manifest of an append-only file, or its directory"

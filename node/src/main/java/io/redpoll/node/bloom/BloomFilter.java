@@ -32,36 +32,39 @@ public final class BloomFilter {
         TOO_LARGE
     }
 
-    /// The most bytes of a [#chunk(long)].
+    /// The most bytes of a [#chunkFrom(long)].
     private static final int CHUNK_BYTES_MAX = 256 << 10;
 
-    private static final long SEED = 0xc6a4a7935bd1e995L;
+    private static final long HASH_SEED = 0xc6a4a7935bd1e995L;
 
     // The root block.
-    private static final int COUNT_AT = 0;
+    private static final int SUB_FILTER_COUNT_AT = 0;
     private static final int IS_SCALING_AT = 4;
     private static final int EXPANSION_AT = 8;
     private static final int ENTRIES_AT = 16;
 
     // The entry of a sub-filter in the root block. Its array of bits is a block of its own.
-    private static final int ARRAY_AT = 0;
-    private static final int BITS_AT = 8;
-    private static final int HASHES_AT = 16;
-    private static final int ITEMS_AT = 24;
+    private static final int BIT_ARRAY_AT = 0;
+    private static final int BIT_COUNT_AT = 8;
+    private static final int HASH_COUNT_AT = 16;
+    private static final int ITEM_COUNT_AT = 24;
     private static final int CAPACITY_AT = 32;
     private static final int ERROR_RATE_AT = 40;
     private static final int BITS_PER_ITEM_AT = 48;
     private static final int ENTRY_BYTES = 56;
 
-    private long root;
+    private long rootAddress;
 
-    public BloomFilter(long root) {
-        this.root = root;
+    public BloomFilter(long rootAddress) {
+        this.rootAddress = rootAddress;
     }
 
     /// Allocates a filter in which no bit is set.
     public static BloomFilter create(SlabCache cache, BloomLayout layout) {
-        return of(cache, layout, index -> emptyArray(cache, layout.subFilters().get(index)));
+        return of(
+                cache,
+                layout,
+                index -> allocateBitArray(cache, layout.subFilters().get(index)));
     }
 
     /// Allocates the root block of a filter, which takes over the arrays of bits.
@@ -70,41 +73,41 @@ public final class BloomFilter {
     static BloomFilter of(SlabCache cache, BloomLayout layout, IntToLongFunction arrays) {
         var subFilters = layout.subFilters();
         var filter = new BloomFilter(cache.allocate(rootBytes(subFilters.size())));
-        Memory.putInt(filter.root + COUNT_AT, subFilters.size());
-        Memory.putInt(filter.root + IS_SCALING_AT, layout.isScaling() ? 1 : 0);
-        Memory.putLong(filter.root + EXPANSION_AT, layout.expansion());
+        Memory.putInt(filter.rootAddress + SUB_FILTER_COUNT_AT, subFilters.size());
+        Memory.putInt(filter.rootAddress + IS_SCALING_AT, layout.isScaling() ? 1 : 0);
+        Memory.putLong(filter.rootAddress + EXPANSION_AT, layout.expansion());
         for (int i = 0; i < subFilters.size(); i++) {
-            filter.initialize(i, subFilters.get(i), arrays.applyAsLong(i));
+            filter.writeSubFilterEntry(i, subFilters.get(i), arrays.applyAsLong(i));
         }
         return filter;
     }
 
-    private static long emptyArray(SlabCache cache, SubFilter filter) {
-        long array = cache.allocate(filter.bytes());
-        Memory.fill(array, filter.bytes(), (byte) 0);
+    private static long allocateBitArray(SlabCache cache, SubFilter filter) {
+        long array = cache.allocate(filter.bitArrayBytes());
+        Memory.fill(array, filter.bitArrayBytes(), (byte) 0);
         return array;
     }
 
-    private void initialize(int index, SubFilter filter, long array) {
-        put(index, ARRAY_AT, array);
-        put(index, BITS_AT, filter.bits());
-        put(index, HASHES_AT, filter.hashes());
-        put(index, ITEMS_AT, filter.items());
-        put(index, CAPACITY_AT, filter.capacity());
-        put(index, ERROR_RATE_AT, Double.doubleToRawLongBits(filter.errorRate()));
-        put(index, BITS_PER_ITEM_AT, Double.doubleToRawLongBits(filter.bitsPerItem()));
+    private void writeSubFilterEntry(int index, SubFilter filter, long array) {
+        writeEntryField(index, BIT_ARRAY_AT, array);
+        writeEntryField(index, BIT_COUNT_AT, filter.bitCount());
+        writeEntryField(index, HASH_COUNT_AT, filter.hashCount());
+        writeEntryField(index, ITEM_COUNT_AT, filter.itemCount());
+        writeEntryField(index, CAPACITY_AT, filter.capacity());
+        writeEntryField(index, ERROR_RATE_AT, Double.doubleToRawLongBits(filter.errorRate()));
+        writeEntryField(index, BITS_PER_ITEM_AT, Double.doubleToRawLongBits(filter.bitsPerItem()));
     }
 
     /// The address of the root block, which changes when the filter grows.
-    public long root() {
-        return root;
+    public long rootAddress() {
+        return rootAddress;
     }
 
     public BloomLayout layout() {
         return new BloomLayout(
                 isScaling(),
-                Memory.getLong(root + EXPANSION_AT),
-                IntStream.range(0, count()).mapToObj(this::subFilter).toList());
+                Memory.getLong(rootAddress + EXPANSION_AT),
+                IntStream.range(0, subFilterCount()).mapToObj(this::subFilter).toList());
     }
 
     private SubFilter subFilter(int index) {
@@ -112,47 +115,47 @@ public final class BloomFilter {
                 get(index, CAPACITY_AT),
                 Double.longBitsToDouble(get(index, ERROR_RATE_AT)),
                 Double.longBitsToDouble(get(index, BITS_PER_ITEM_AT)),
-                get(index, HASHES_AT),
-                get(index, BITS_AT),
-                get(index, ITEMS_AT));
+                get(index, HASH_COUNT_AT),
+                get(index, BIT_COUNT_AT),
+                get(index, ITEM_COUNT_AT));
     }
 
     /// Whether this many new items fit without another sub-filter.
     public boolean hasRoomFor(long items) {
-        int last = count() - 1;
-        return get(last, ITEMS_AT) + items <= get(last, CAPACITY_AT);
+        int last = subFilterCount() - 1;
+        return get(last, ITEM_COUNT_AT) + items <= get(last, CAPACITY_AT);
     }
 
     /// Like [BloomLayout#probesMax()], without allocating.
     public long probesMax() {
         long probes = 0;
-        for (int i = 0; i < count(); i++) {
-            probes += get(i, HASHES_AT);
+        for (int i = 0; i < subFilterCount(); i++) {
+            probes += get(i, HASH_COUNT_AT);
         }
         return probes;
     }
 
     /// False if the item was certainly never added.
     public boolean mayContain(Slice item) {
-        long a = hash(item, SEED);
+        long a = hash(item, HASH_SEED);
         return mayContain(a, hash(item, a));
     }
 
-    private boolean mayContain(long a, long b) {
-        for (int i = count() - 1; i >= 0; i--) {
-            if (areAllSet(i, a, b)) {
+    private boolean mayContain(long firstHash, long secondHash) {
+        for (int i = subFilterCount() - 1; i >= 0; i--) {
+            if (areAllBitsSet(i, firstHash, secondHash)) {
                 return true;
             }
         }
         return false;
     }
 
-    private boolean areAllSet(int index, long a, long b) {
-        long array = get(index, ARRAY_AT);
-        long bits = get(index, BITS_AT);
-        long hashes = get(index, HASHES_AT);
+    private boolean areAllBitsSet(int index, long firstHash, long secondHash) {
+        long array = get(index, BIT_ARRAY_AT);
+        long bits = get(index, BIT_COUNT_AT);
+        long hashes = get(index, HASH_COUNT_AT);
         for (long i = 0; i < hashes; i++) {
-            long bit = Long.remainderUnsigned(a + i * b, bits);
+            long bit = Long.remainderUnsigned(firstHash + i * secondHash, bits);
             if ((Memory.getByte(array + (bit >>> 3)) & (1 << (bit & 7))) == 0) {
                 return false;
             }
@@ -161,9 +164,9 @@ public final class BloomFilter {
     }
 
     /// Adds an item, and a sub-filter if necessary. The caller has checked that there is
-    /// [memory for that][BloomLayout#grownFor(long)].
+    /// [memory for that][BloomLayout#withRoomFor(long)].
     public Outcome add(Slice item, SlabCache cache) {
-        long a = hash(item, SEED);
+        long a = hash(item, HASH_SEED);
         long b = hash(item, a);
         if (mayContain(a, b)) {
             return Outcome.PRESENT;
@@ -171,32 +174,32 @@ public final class BloomFilter {
         if (!hasRoomFor(1) && !tryGrow(cache)) {
             return isScaling() ? Outcome.TOO_LARGE : Outcome.FULL;
         }
-        int last = count() - 1;
-        long array = get(last, ARRAY_AT);
-        long bits = get(last, BITS_AT);
-        long hashes = get(last, HASHES_AT);
+        int last = subFilterCount() - 1;
+        long array = get(last, BIT_ARRAY_AT);
+        long bits = get(last, BIT_COUNT_AT);
+        long hashes = get(last, HASH_COUNT_AT);
         for (long i = 0; i < hashes; i++) {
             long bit = Long.remainderUnsigned(a + i * b, bits);
             long at = array + (bit >>> 3);
             Memory.putByte(at, (byte) (Memory.getByte(at) | (1 << (bit & 7))));
         }
-        put(last, ITEMS_AT, get(last, ITEMS_AT) + 1);
+        writeEntryField(last, ITEM_COUNT_AT, get(last, ITEM_COUNT_AT) + 1);
         return Outcome.ADDED;
     }
 
     private boolean tryGrow(SlabCache cache) {
-        var grown = layout().grown();
+        var grown = layout().withNextSubFilter();
         if (grown == null) {
             return false;
         }
-        int count = count();
+        int count = subFilterCount();
         long larger = cache.allocate(rootBytes(count + 1));
-        Memory.copy(root, larger, rootBytes(count));
-        cache.free(root, rootBytes(count));
-        root = larger;
-        Memory.putInt(root + COUNT_AT, count + 1);
+        Memory.copy(rootAddress, larger, rootBytes(count));
+        cache.free(rootAddress, rootBytes(count));
+        rootAddress = larger;
+        Memory.putInt(rootAddress + SUB_FILTER_COUNT_AT, count + 1);
         var added = grown.subFilters().getLast();
-        initialize(count, added, emptyArray(cache, added));
+        writeSubFilterEntry(count, added, allocateBitArray(cache, added));
         return true;
     }
 
@@ -209,67 +212,67 @@ public final class BloomFilter {
     /// @param offset in bytes, as if all arrays followed each other
     public Slice bitsFrom(long offset) {
         long left = offset;
-        for (int i = 0; i < count() && left >= 0; i++) {
+        for (int i = 0; i < subFilterCount() && left >= 0; i++) {
             if (left < arrayBytes(i)) {
-                return new Slice().point(get(i, ARRAY_AT) + left, (int) (arrayBytes(i) - left));
+                return new Slice().point(get(i, BIT_ARRAY_AT) + left, (int) (arrayBytes(i) - left));
             }
             left -= arrayBytes(i);
         }
-        return new Slice().point(root, 0);
+        return new Slice().point(rootAddress, 0);
     }
 
     /// Like [#bitsFrom(long)], but short enough for one reply or command.
-    public Slice chunk(long offset) {
+    public Slice chunkFrom(long offset) {
         var bits = bitsFrom(offset);
         return bits.point(bits.address(), Math.min(bits.length(), CHUNK_BYTES_MAX));
     }
 
     /// The number of sub-filters.
-    int count() {
-        return Memory.getInt(root + COUNT_AT);
+    int subFilterCount() {
+        return Memory.getInt(rootAddress + SUB_FILTER_COUNT_AT);
     }
 
     /// The memory of all blocks.
     long allocatedBytes() {
-        long bytes = SizeClass.round(rootBytes(count()));
-        for (int i = 0; i < count(); i++) {
-            bytes += SizeClass.round(arrayBytes(i));
+        long bytes = SizeClass.roundUp(rootBytes(subFilterCount()));
+        for (int i = 0; i < subFilterCount(); i++) {
+            bytes += SizeClass.roundUp(arrayBytes(i));
         }
         return bytes;
     }
 
     /// Replaces each block by the result of a function of its address and its size; the root block first.
     void replaceBlocks(LongBinaryOperator replacement) {
-        root = replacement.applyAsLong(root, rootBytes(count()));
-        for (int i = 0; i < count(); i++) {
-            put(i, ARRAY_AT, replacement.applyAsLong(get(i, ARRAY_AT), arrayBytes(i)));
+        rootAddress = replacement.applyAsLong(rootAddress, rootBytes(subFilterCount()));
+        for (int i = 0; i < subFilterCount(); i++) {
+            writeEntryField(i, BIT_ARRAY_AT, replacement.applyAsLong(get(i, BIT_ARRAY_AT), arrayBytes(i)));
         }
     }
 
     void free(SlabCache cache) {
-        for (int i = 0; i < count(); i++) {
-            cache.free(get(i, ARRAY_AT), arrayBytes(i));
+        for (int i = 0; i < subFilterCount(); i++) {
+            cache.free(get(i, BIT_ARRAY_AT), arrayBytes(i));
         }
-        cache.free(root, rootBytes(count()));
+        cache.free(rootAddress, rootBytes(subFilterCount()));
     }
 
     private boolean isScaling() {
-        return Memory.getInt(root + IS_SCALING_AT) != 0;
+        return Memory.getInt(rootAddress + IS_SCALING_AT) != 0;
     }
 
     private long arrayBytes(int index) {
-        return get(index, BITS_AT) / Byte.SIZE;
+        return get(index, BIT_COUNT_AT) / Byte.SIZE;
     }
 
-    static long rootBytes(int count) {
-        return ENTRIES_AT + (long) ENTRY_BYTES * count;
+    static long rootBytes(int subFilterCount) {
+        return ENTRIES_AT + (long) ENTRY_BYTES * subFilterCount;
     }
 
     private long get(int index, int field) {
-        return Memory.getLong(root + rootBytes(index) + field);
+        return Memory.getLong(rootAddress + rootBytes(index) + field);
     }
 
-    private void put(int index, int field, long value) {
-        Memory.putLong(root + rootBytes(index) + field, value);
+    private void writeEntryField(int index, int field, long value) {
+        Memory.putLong(rootAddress + rootBytes(index) + field, value);
     }
 }

@@ -24,7 +24,7 @@ public final class BloomFilterType implements ModuleType {
     private BloomFilterType() {}
 
     @Override
-    public int code() {
+    public int typeCode() {
         return 7;
     }
 
@@ -34,17 +34,17 @@ public final class BloomFilterType implements ModuleType {
     }
 
     @Override
-    public int version() {
+    public int encodingVersion() {
         return 4;
     }
 
     @Override
-    public long blocks(long root) {
-        return 1L + new BloomFilter(root).count();
+    public long blockCount(long root) {
+        return 1L + new BloomFilter(root).subFilterCount();
     }
 
     @Override
-    public long bytes(long root) {
+    public long memoryBytes(long root) {
         return new BloomFilter(root).allocatedBytes();
     }
 
@@ -68,81 +68,81 @@ public final class BloomFilterType implements ModuleType {
     public long move(LongBinaryOperator mover, long root) {
         var filter = new BloomFilter(root);
         filter.replaceBlocks(mover);
-        return filter.root();
+        return filter.rootAddress();
     }
 
     @Override
     public void save(long root, ModuleOutput out) {
         var filter = new BloomFilter(root);
         var layout = filter.layout();
-        out.unsigned(layout.items());
+        out.unsigned(layout.itemCount());
         out.unsigned(layout.subFilters().size());
-        out.unsigned(layout.options());
+        out.unsigned(layout.optionFlags());
         out.unsigned(layout.expansion());
         long offset = 0;
         for (var subFilter : layout.subFilters()) {
             out.unsigned(subFilter.capacity());
             out.real(subFilter.errorRate());
-            out.unsigned(subFilter.hashes());
+            out.unsigned(subFilter.hashCount());
             out.real(subFilter.bitsPerItem());
-            out.unsigned(subFilter.bits());
+            out.unsigned(subFilter.bitCount());
             out.unsigned(0);
             out.string(filter.bitsFrom(offset));
-            out.unsigned(subFilter.items());
-            offset += subFilter.bytes();
+            out.unsigned(subFilter.itemCount());
+            offset += subFilter.bitArrayBytes();
         }
     }
 
     @Override
-    public long check(ModuleInput in) throws ModuleDataException {
-        var layout = read(in, _ -> {});
-        return BloomFilter.rootBytes(layout.subFilters().size()) + layout.bytes();
+    public long validateAndMeasure(ModuleInput in) throws ModuleDataException {
+        var layout = readLayout(in, _ -> {});
+        return BloomFilter.rootBytes(layout.subFilters().size()) + layout.bitArrayBytes();
     }
 
     @Override
     public long load(ModuleInput in, SlabCache cache) throws ModuleDataException {
         var arrays = new ArrayList<Slice>();
         try {
-            var layout = read(in, bits -> {
+            var layout = readLayout(in, bits -> {
                 long array = cache.allocate(bits.length());
                 Memory.copy(bits.address(), array, bits.length());
                 arrays.add(new Slice().point(array, bits.length()));
             });
             return BloomFilter.of(cache, layout, index -> arrays.get(index).address())
-                    .root();
+                    .rootAddress();
         } catch (ModuleDataException e) {
             arrays.forEach(array -> cache.free(array.address(), array.length()));
             throw e;
         }
     }
 
-    /// @param arrays receives the bits of each sub-filter, which are valid during the call only
-    private static BloomLayout read(ModuleInput in, Consumer<Slice> arrays) throws ModuleDataException {
-        long items = in.unsigned();
-        long count = in.unsigned();
-        long options = in.unsigned();
-        long expansion = in.unsigned();
+    /// @param onBitArray receives the bits of each sub-filter, which are valid during the call only
+    private static BloomLayout readLayout(ModuleInput in, Consumer<Slice> onBitArray) throws ModuleDataException {
+        long items = in.readUnsigned();
+        long count = in.readUnsigned();
+        long options = in.readUnsigned();
+        long expansion = in.readUnsigned();
         if (count > BloomLayout.SUB_FILTERS_MAX) {
             throw new ModuleDataException("the filter has too many sub-filters");
         }
         var subFilters = new ArrayList<SubFilter>();
         for (int i = 0; i < count; i++) {
-            long capacity = in.unsigned();
-            double errorRate = in.real();
-            long hashes = in.unsigned();
-            double bitsPerItem = in.real();
-            long bits = in.unsigned();
-            if (in.unsigned() != 0) {
+            long capacity = in.readUnsigned();
+            double errorRate = in.readDouble();
+            long hashes = in.readUnsigned();
+            double bitsPerItem = in.readDouble();
+            long bits = in.readUnsigned();
+            if (in.readUnsigned() != 0) {
                 throw new ModuleDataException("the filter has unsupported options");
             }
-            var array = in.string();
+            var array = in.readString();
             if (bits != (long) Byte.SIZE * array.length()) {
                 throw new ModuleDataException("an array of bits has the wrong length");
             }
-            arrays.accept(array);
-            subFilters.add(new SubFilter(capacity, errorRate, bitsPerItem, hashes, bits, in.unsigned()));
+            onBitArray.accept(array);
+            subFilters.add(new SubFilter(capacity, errorRate, bitsPerItem, hashes, bits, in.readUnsigned()));
         }
-        return BloomLayout.checked(items, options, expansion, subFilters);
+        return BloomLayout.ofUntrusted(items, options, expansion, subFilters);
     }
 
     /// Writes the chunks of BF.SCANDUMP as BF.LOADCHUNK, as Redis does.
@@ -150,14 +150,14 @@ public final class BloomFilterType implements ModuleType {
     public void rebuild(long root, CommandOutput out) {
         var filter = new BloomFilter(root);
         out.command("BF.LOADCHUNK", 2);
-        out.argument(1);
-        out.argument(filter.layout().header());
+        out.addArgument(1);
+        out.addArgument(filter.layout().scanDumpHeader());
         long offset = 0;
-        for (var chunk = filter.chunk(0); !chunk.isEmpty(); chunk = filter.chunk(offset)) {
+        for (var chunk = filter.chunkFrom(0); !chunk.isEmpty(); chunk = filter.chunkFrom(offset)) {
             offset += chunk.length();
             out.command("BF.LOADCHUNK", 2);
-            out.argument(1 + offset);
-            out.argument(chunk);
+            out.addArgument(1 + offset);
+            out.addArgument(chunk);
         }
     }
 }

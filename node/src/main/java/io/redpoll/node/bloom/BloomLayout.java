@@ -30,16 +30,16 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
     private static final double TIGHTENING_RATIO = 0.5;
 
     // Redis's options. It has set the first two for all filters since RedisBloom 2.2.
-    private static final int UNROUNDED_SIZES = 1;
-    private static final int HASHES_OF_64_BITS = 4;
-    private static final int NO_SCALING = 8;
+    private static final int OPTION_UNROUNDED_SIZES = 1;
+    private static final int OPTION_64_BIT_HASHES = 4;
+    private static final int OPTION_NO_SCALING = 8;
 
     // The header of BF.SCANDUMP, in little-endian order:
     //
     //   items (8) · sub-filters (4) · options (4) · expansion (4), then for each sub-filter:
     //   bytes (8) · bits (8) · items (8) · error rate (8) · bits per item (8) · hashes (4) · capacity (8) · 0 (1)
     private static final int HEADER_BYTES = 20;
-    private static final int SUB_FILTER_BYTES = 53;
+    private static final int SUB_FILTER_HEADER_BYTES = 53;
 
     /// The layout of an empty filter; null if it would be too large.
     ///
@@ -53,13 +53,13 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
     }
 
     /// Checks a layout that comes from outside.
-    static BloomLayout checked(long items, long options, long expansion, List<SubFilter> subFilters)
+    static BloomLayout ofUntrusted(long items, long options, long expansion, List<SubFilter> subFilters)
             throws ModuleDataException {
-        if ((options & ~NO_SCALING) != (UNROUNDED_SIZES | HASHES_OF_64_BITS)) {
+        if ((options & ~OPTION_NO_SCALING) != (OPTION_UNROUNDED_SIZES | OPTION_64_BIT_HASHES)) {
             throw new ModuleDataException("the filter has unsupported options");
         }
-        var layout = new BloomLayout((options & NO_SCALING) == 0, expansion, subFilters);
-        if (!layout.isValid() || layout.items() != items) {
+        var layout = new BloomLayout((options & OPTION_NO_SCALING) == 0, expansion, subFilters);
+        if (!layout.isValid() || layout.itemCount() != items) {
             throw new ModuleDataException("the filter is damaged, or larger than " + BYTES_MAX + " bytes");
         }
         return layout;
@@ -69,14 +69,14 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
         return !subFilters.isEmpty()
                 && subFilters.size() <= SUB_FILTERS_MAX
                 && subFilters.stream().allMatch(SubFilter::isValid)
-                && bytes() <= BYTES_MAX
+                && bitArrayBytes() <= BYTES_MAX
                 && expansion >= (isScaling ? 1 : 0)
                 && expansion <= BloomConfig.EXPANSION_MAX;
     }
 
     /// The layout with one more sub-filter; null if the filter cannot grow.
     @Nullable
-    BloomLayout grown() {
+    BloomLayout withNextSubFilter() {
         var last = subFilters.getLast();
         var more = new ArrayList<>(subFilters);
         more.add(SubFilter.of(last.capacity() * expansion, last.errorRate() * TIGHTENING_RATIO));
@@ -85,12 +85,12 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
     }
 
     /// The layout after the growth that this many new items cause, as far as the filter can grow.
-    public BloomLayout grownFor(long newItems) {
+    public BloomLayout withRoomFor(long newItems) {
         var layout = this;
         long room = Math.max(
-                0, subFilters.getLast().capacity() - subFilters.getLast().items());
+                0, subFilters.getLast().capacity() - subFilters.getLast().itemCount());
         while (room < newItems) {
-            var next = layout.grown();
+            var next = layout.withNextSubFilter();
             if (next == null) {
                 break;
             }
@@ -100,8 +100,8 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
         return layout;
     }
 
-    public long items() {
-        return subFilters.stream().mapToLong(SubFilter::items).sum();
+    public long itemCount() {
+        return subFilters.stream().mapToLong(SubFilter::itemCount).sum();
     }
 
     public long capacity() {
@@ -109,36 +109,37 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
     }
 
     /// The size of all arrays of bits.
-    public long bytes() {
-        return subFilters.stream().mapToLong(SubFilter::bytes).sum();
+    public long bitArrayBytes() {
+        return subFilters.stream().mapToLong(SubFilter::bitArrayBytes).sum();
     }
 
     /// The most bits that a search for one item reads.
     public long probesMax() {
-        return subFilters.stream().mapToLong(SubFilter::hashes).sum();
+        return subFilters.stream().mapToLong(SubFilter::hashCount).sum();
     }
 
-    int options() {
-        return UNROUNDED_SIZES | HASHES_OF_64_BITS | (isScaling ? 0 : NO_SCALING);
+    int optionFlags() {
+        return OPTION_UNROUNDED_SIZES | OPTION_64_BIT_HASHES | (isScaling ? 0 : OPTION_NO_SCALING);
     }
 
     /// The first chunk of BF.SCANDUMP.
-    public byte[] header() {
-        var out = ByteBuffer.allocate(HEADER_BYTES + SUB_FILTER_BYTES * subFilters.size())
+    public byte[] scanDumpHeader() {
+        var out = ByteBuffer.allocate(HEADER_BYTES + SUB_FILTER_HEADER_BYTES * subFilters.size())
                 .order(ByteOrder.LITTLE_ENDIAN);
-        out.putLong(items()).putInt(subFilters.size()).putInt(options()).putInt((int) expansion);
+        out.putLong(itemCount()).putInt(subFilters.size()).putInt(optionFlags()).putInt((int) expansion);
         for (var filter : subFilters) {
-            out.putLong(filter.bytes()).putLong(filter.bits()).putLong(filter.items());
+            out.putLong(filter.bitArrayBytes()).putLong(filter.bitCount()).putLong(filter.itemCount());
             out.putDouble(filter.errorRate()).putDouble(filter.bitsPerItem());
-            out.putInt((int) filter.hashes()).putLong(filter.capacity()).put((byte) 0);
+            out.putInt((int) filter.hashCount()).putLong(filter.capacity()).put((byte) 0);
         }
         return out.array();
     }
 
-    /// Reads an untrusted [#header()].
-    public static BloomLayout parse(Slice header) throws ModuleDataException {
+    /// Reads an untrusted [#scanDumpHeader()].
+    public static BloomLayout parseScanDumpHeader(Slice header) throws ModuleDataException {
         var damaged = new ModuleDataException("the header is damaged");
-        if (header.length() < HEADER_BYTES || header.length() > HEADER_BYTES + SUB_FILTER_BYTES * SUB_FILTERS_MAX) {
+        if (header.length() < HEADER_BYTES
+                || header.length() > HEADER_BYTES + SUB_FILTER_HEADER_BYTES * SUB_FILTERS_MAX) {
             throw damaged;
         }
         var in = ByteBuffer.wrap(header.toBytes(header.length())).order(ByteOrder.LITTLE_ENDIAN);
@@ -146,23 +147,23 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
         long count = in.getInt();
         int options = in.getInt();
         int expansion = in.getInt();
-        if (in.remaining() != count * SUB_FILTER_BYTES) {
+        if (in.remaining() != count * SUB_FILTER_HEADER_BYTES) {
             throw damaged;
         }
         var subFilters = new ArrayList<SubFilter>();
         while (in.hasRemaining()) {
             long bytes = in.getLong();
             long bits = in.getLong();
-            long itsItems = in.getLong();
+            long subFilterItems = in.getLong();
             double errorRate = in.getDouble();
             double bitsPerItem = in.getDouble();
             int hashes = in.getInt();
-            var filter = new SubFilter(in.getLong(), errorRate, bitsPerItem, hashes, bits, itsItems);
-            if (in.get() != 0 || bytes != filter.bytes()) {
+            var filter = new SubFilter(in.getLong(), errorRate, bitsPerItem, hashes, bits, subFilterItems);
+            if (in.get() != 0 || bytes != filter.bitArrayBytes()) {
                 throw damaged;
             }
             subFilters.add(filter);
         }
-        return checked(items, options, expansion, subFilters);
+        return ofUntrusted(items, options, expansion, subFilters);
     }
 }

@@ -3,10 +3,11 @@ package io.redpoll.node.bloom;
 /// The parameters of one array of bits in a [BloomFilter].
 ///
 /// @param capacity how many items fit before the false positive rate exceeds `errorRate`
-/// @param hashes how many bits each item sets
-/// @param bits a multiple of 8
-/// @param items how many items have set a bit
-public record SubFilter(long capacity, double errorRate, double bitsPerItem, long hashes, long bits, long items) {
+/// @param hashCount how many bits each item sets
+/// @param bitCount a multiple of 8
+/// @param itemCount how many items have set a bit
+public record SubFilter(
+        long capacity, double errorRate, double bitsPerItem, long hashCount, long bitCount, long itemCount) {
     // ln 2 and its square, with as few digits as Redis uses, so that both compute the same sizes.
     private static final double LN_2 = 0.693147180559945;
     private static final double LN_2_SQUARED = 0.480453013918201;
@@ -19,29 +20,29 @@ public record SubFilter(long capacity, double errorRate, double bitsPerItem, lon
         double bitsPerItem = -StrictMath.log(errorRate) / LN_2_SQUARED;
         long bits = Math.clamp((long) (capacity * bitsPerItem), 1, 1L << 62);
         long words = Math.ceilDiv(bits, Long.SIZE);
-        return new SubFilter(capacity, errorRate, bitsPerItem, hashesFor(bitsPerItem), words * Long.SIZE, 0);
+        return new SubFilter(capacity, errorRate, bitsPerItem, hashCountFor(bitsPerItem), words * Long.SIZE, 0);
     }
 
-    private static long hashesFor(double bitsPerItem) {
+    private static long hashCountFor(double bitsPerItem) {
         return (long) Math.ceil(LN_2 * bitsPerItem);
     }
 
-    public long bytes() {
-        return bits / Byte.SIZE;
+    public long bitArrayBytes() {
+        return bitCount / Byte.SIZE;
     }
 
     boolean isValid() {
         return errorRate > 0
                 && errorRate < 1
-                && hashes == hashesFor(bitsPerItem)
-                && hashes >= 1
-                && hashes <= HASHES_MAX
-                && bits > 0
-                && bits % Byte.SIZE == 0
-                && bytes() <= BloomLayout.BYTES_MAX
+                && hashCount == hashCountFor(bitsPerItem)
+                && hashCount >= 1
+                && hashCount <= HASHES_MAX
+                && bitCount > 0
+                && bitCount % Byte.SIZE == 0
+                && bitArrayBytes() <= BloomLayout.BYTES_MAX
                 && capacity > 0
                 && capacity <= BloomLayout.ITEMS_MAX
-                && items >= 0
-                && items <= BloomLayout.ITEMS_MAX;
+                && itemCount >= 0
+                && itemCount <= BloomLayout.ITEMS_MAX;
     }
 }

@@ -42,15 +42,15 @@ public final class NodeAnnouncement {
         var entry = NodeEntry.newBuilder()
                 .setId(id)
                 .setHost(host.isEmpty() ? host(server, cluster, directory) : host)
-                .setPort(port != 0 ? port : clustered && server.port() != 0 ? server.port() : server.mainPort())
+                .setPort(port != 0 ? port : clustered && server.port() != 0 ? server.port() : server.peerPort())
                 .setTlsPort(tlsPort != 0 ? tlsPort : server.tlsPort())
                 .setBusPort(clustered ? cluster.announceBusPort() : 0)
                 .setHostname(clustered ? cluster.announceHostname() : "")
                 .setNodeTimeoutMs(clustered ? ClusterConfig.announcedTimeoutMs(config) : 0)
                 .setAvailabilityZone(ClusterConfig.availabilityZone(config));
-        entry.setPeerPort(clustered && server.mainPort() == server.tlsPort() ? entry.getTlsPort() : entry.getPort());
-        if (clustered && cluster.shard() != ClusterConfig.ANY_SHARD) {
-            entry.setShard(cluster.shard());
+        entry.setPeerPort(clustered && server.peerPort() == server.tlsPort() ? entry.getTlsPort() : entry.getPort());
+        if (clustered && cluster.preferredShard() != ClusterConfig.ANY_SHARD) {
+            entry.setShard(cluster.preferredShard());
         }
         return clustered ? withClientAddress(entry.build(), ExternalAccessConfig.of(config)) : entry.build();
     }
@@ -61,18 +61,18 @@ public final class NodeAnnouncement {
         var entry = node.toBuilder().clearClientAddress();
         boolean isAnnounced =
                 !external.announceHost().isEmpty() || external.announcePort() != 0 || external.announceTlsPort() != 0;
-        if (!external.hasPort() && !isAnnounced) {
+        if (!external.hasExternalPort() && !isAnnounced) {
             return entry.build();
         }
-        int port = external.hasPort() ? external.port() : node.getPort();
-        int tlsPort = external.hasPort() ? external.tlsPort() : node.getTlsPort();
+        int port = external.hasExternalPort() ? external.port() : node.getPort();
+        int tlsPort = external.hasExternalPort() ? external.tlsPort() : node.getTlsPort();
         port = external.announcePort() != 0 ? external.announcePort() : port;
         tlsPort = external.announceTlsPort() != 0 ? external.announceTlsPort() : tlsPort;
         return entry.setClientAddress(ClientAddress.newBuilder()
                         .setHost(external.announceHost())
                         .setPort(port != 0 ? port : tlsPort)
                         .setTlsPort(tlsPort)
-                        .setOnlyExternal(external.hasPort()))
+                        .setOnlyExternal(external.hasExternalPort()))
                 .build();
     }
 

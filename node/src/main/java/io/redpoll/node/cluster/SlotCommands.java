@@ -166,10 +166,10 @@ public final class SlotCommands implements Family {
         if (!showsCost.getAsBoolean()) {
             return List.of(keys);
         }
-        var cost = counters.ofSlots();
+        var cost = counters.sumSlotCounters();
         return List.of(
                 keys,
-                new Figure("cpu-usec", cost::us),
+                new Figure("cpu-usec", cost::durationUs),
                 new Figure("network-bytes-in", cost::bytesIn),
                 new Figure("network-bytes-out", cost::bytesOut));
     }

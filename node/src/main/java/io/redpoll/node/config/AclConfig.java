@@ -8,21 +8,21 @@ import java.util.List;
 /// Settings of users and their permissions.
 ///
 /// @param users a name and its rules for each line that defines a user
-/// @param file `aclfile`: where users are kept instead; empty for none
+/// @param aclFile `aclfile`: where users are kept instead; empty for none
 /// @param allowsAllChannels `acl-pubsub-default`: whether new users may use every channel
 /// @param logLengthMax `acllog-max-len`
-/// @param auditLog `audit-log`: the file for logins, refusals and administrative commands; empty for none; our own
+/// @param auditLogFile `audit-log`: the file for logins, refusals and administrative commands; empty for none; our own
 ///     directive
 public record AclConfig(
-        List<List<String>> users, String file, boolean allowsAllChannels, int logLengthMax, String auditLog) {
+        List<List<String>> users, String aclFile, boolean allowsAllChannels, int logLengthMax, String auditLogFile) {
     static final Settings ALL = new Settings();
     static final Setting<List<List<String>>> USER =
-            ALL.add("user", new Users(), List.of()).fixed().onlyInFile();
-    static final Setting<String> ACLFILE = ALL.text("aclfile", "").fixed();
+            ALL.add("user", new Users(), List.of()).immutable().onlyInFile();
+    static final Setting<String> ACLFILE = ALL.text("aclfile", "").immutable();
     static final Setting<String> ACL_PUBSUB_DEFAULT =
             ALL.choice("acl-pubsub-default", "resetchannels", "allchannels", "resetchannels");
     static final Setting<Integer> ACLLOG_MAX_LEN = ALL.number("acllog-max-len", 128, 0, Integer.MAX_VALUE);
-    static final Setting<String> AUDIT_LOG = ALL.text("audit-log", "").fixedOfOurs();
+    static final Setting<String> AUDIT_LOG = ALL.text("audit-log", "").immutableUnlessUnchanged();
 
     /// The settings as they are now.
     public static AclConfig of(Config config) {
@@ -35,8 +35,8 @@ public record AclConfig(
     }
 
     /// Makes CONFIG REWRITE write the users as commands have changed them.
-    public static void note(Config config, List<List<String>> users) {
-        config.note(USER, users);
+    public static void recordUsers(Config config, List<List<String>> users) {
+        config.setWithoutNotifying(USER, users);
     }
 
     /// Sorts the users by name, so that a start with thousands of them finds duplicates quickly.
@@ -50,7 +50,7 @@ public record AclConfig(
         }
 
         @Override
-        public List<List<String>> add(List<List<String>> before, List<String> words, boolean isFirst)
+        public List<List<String>> applyLine(List<List<String>> before, List<String> words, boolean isFirst)
                 throws ConfigException {
             var user = parse(words).getFirst();
             int found = Collections.binarySearch(before, user, Comparator.comparing(List::getFirst));
@@ -64,17 +64,17 @@ public record AclConfig(
         }
 
         @Override
-        public String print(List<List<String>> value) {
-            return String.join(" ", lines(value));
+        public String format(List<List<String>> value) {
+            return String.join(" ", configLines(value));
         }
 
         @Override
-        public boolean takesWords() {
+        public boolean takesMultipleWords() {
             return true;
         }
 
         @Override
-        public List<String> lines(List<List<String>> value) {
+        public List<String> configLines(List<List<String>> value) {
             return value.stream()
                     .map(words -> String.join(
                             " ", words.stream().map(ConfigWords::quoteIfNeeded).toList()))

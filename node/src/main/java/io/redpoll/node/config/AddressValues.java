@@ -25,7 +25,7 @@ public final class AddressValues {
     }
 
     /// The type of `replicaof`: two words, or `no one` for none.
-    static SettingType<Optional<HostAndPort>> optional() {
+    static SettingType<Optional<HostAndPort>> optionalAddressType() {
         return new SettingType<>() {
             @Override
             public Optional<HostAndPort> parse(List<String> words) throws ConfigException {
@@ -43,24 +43,24 @@ public final class AddressValues {
             }
 
             @Override
-            public String print(Optional<HostAndPort> value) {
+            public String format(Optional<HostAndPort> value) {
                 return value.map(master -> master.host() + " " + master.port()).orElse("");
             }
 
             @Override
-            public boolean takesWords() {
+            public boolean takesMultipleWords() {
                 return true;
             }
 
             @Override
-            public List<String> lines(Optional<HostAndPort> value) {
+            public List<String> configLines(Optional<HostAndPort> value) {
                 return value.map(master -> List.of(ConfigWords.quoteIfNeeded(master.host()) + " " + master.port()))
                         .orElse(List.of());
             }
         };
     }
 
-    static SettingType<List<HostAndPort>> list() {
+    static SettingType<List<HostAndPort>> addressListType() {
         return new SettingType<>() {
             @Override
             public List<HostAndPort> parse(List<String> words) throws ConfigException {
@@ -74,12 +74,12 @@ public final class AddressValues {
             }
 
             @Override
-            public String print(List<HostAndPort> value) {
+            public String format(List<HostAndPort> value) {
                 return value.stream().map(HostAndPort::toString).collect(Collectors.joining(" "));
             }
 
             @Override
-            public boolean takesWords() {
+            public boolean takesMultipleWords() {
                 return true;
             }
         };

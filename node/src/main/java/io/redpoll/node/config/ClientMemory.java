@@ -13,11 +13,11 @@ public record ClientMemory(long bytes, int percent) {
         return percent == 0 ? bytes : maxmemoryBytes / 100 * percent;
     }
 
-    static SettingType<ClientMemory> type() {
-        return SettingType.of(ClientMemory::read, ClientMemory::toString);
+    static SettingType<ClientMemory> settingType() {
+        return SettingType.of(ClientMemory::parse, ClientMemory::toString);
     }
 
-    private static ClientMemory read(String word) throws ConfigException {
+    private static ClientMemory parse(String word) throws ConfigException {
         if (!word.endsWith("%")) {
             return new ClientMemory(SettingType.Memory.parse(word), 0);
         }

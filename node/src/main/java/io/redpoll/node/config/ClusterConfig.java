@@ -17,7 +17,8 @@ import java.util.List;
 /// @param announcePort `cluster-announce-port`: 0 for the port that the node listens on
 /// @param announceTlsPort `cluster-announce-tls-port`: 0 for the TLS port that the node listens on
 /// @param announceBusPort `cluster-announce-bus-port`, or else `cluster-port`: only shown in CLUSTER NODES
-/// @param shard `cluster-shard`: the shard that a new node should join, from 0; [#ANY_SHARD] if it does not matter
+/// @param preferredShard `cluster-shard`: the shard that a new node should join, from 0; [#ANY_SHARD] if it does not
+///     matter
 /// @param preferredEndpoint `cluster-preferred-endpoint-type`: how redirects identify a node
 public record ClusterConfig(
         boolean isEnabled,
@@ -28,7 +29,7 @@ public record ClusterConfig(
         int announcePort,
         int announceTlsPort,
         int announceBusPort,
-        int shard,
+        int preferredShard,
         Endpoint preferredEndpoint) {
     /// How a redirect identifies a node.
     public enum Endpoint {
@@ -46,11 +47,11 @@ public record ClusterConfig(
 
     static final Settings ALL = new Settings();
     static final Setting<Boolean> CLUSTER_ENABLED =
-            ALL.yesNo("cluster-enabled", false).fixed();
+            ALL.yesNo("cluster-enabled", false).immutable();
     static final Setting<String> CLUSTER_CONFIG_FILE =
-            ALL.text("cluster-config-file", "nodes.conf").fixed();
+            ALL.text("cluster-config-file", "nodes.conf").immutable();
     static final Setting<List<HostAndPort>> CLUSTER_SENTINELS =
-            ALL.hostsAndPorts("cluster-sentinels").fixedOfOurs();
+            ALL.hostsAndPorts("cluster-sentinels").immutableUnlessUnchanged();
     static final Setting<String> CLUSTER_SECRET = ALL.text("cluster-secret", "");
     static final Setting<String> SECOND_CLUSTER_SECRET = ALL.text("second-cluster-secret", "");
     static final Setting<Integer> CLUSTER_NODE_TIMEOUT =
@@ -62,18 +63,18 @@ public record ClusterConfig(
     static final Setting<Integer> CLUSTER_ANNOUNCE_TLS_PORT = ALL.number("cluster-announce-tls-port", 0, 0, 65_535);
     static final Setting<Integer> CLUSTER_ANNOUNCE_BUS_PORT = ALL.number("cluster-announce-bus-port", 0, 0, 65_535);
     static final Setting<Integer> CLUSTER_PORT =
-            ALL.number("cluster-port", 0, 0, 65_535).fixed();
+            ALL.number("cluster-port", 0, 0, 65_535).immutable();
     static final Setting<Integer> CLUSTER_SHARD = ALL.number("cluster-shard", ANY_SHARD, ANY_SHARD, HashSlot.COUNT - 1)
-            .fixedOfOurs();
+            .immutableUnlessUnchanged();
     static final Setting<Endpoint> CLUSTER_PREFERRED_ENDPOINT_TYPE =
             ALL.choice("cluster-preferred-endpoint-type", Endpoint.class, Endpoint.IP);
 
     static final Setting<Boolean> CLUSTER_REPLICA_NO_FAILOVER =
-            ALL.yesNo("cluster-replica-no-failover", false).formerly("cluster-slave-no-failover");
+            ALL.yesNo("cluster-replica-no-failover", false).withAliases("cluster-slave-no-failover");
 
     static final Setting<Integer> CLUSTER_REPLICA_VALIDITY_FACTOR = ALL.number(
                     "cluster-replica-validity-factor", 10, 0, Integer.MAX_VALUE)
-            .formerly("cluster-slave-validity-factor");
+            .withAliases("cluster-slave-validity-factor");
     static final Setting<Long> CLUSTER_SLOT_MIGRATION_WRITE_PAUSE_TIMEOUT =
             ALL.longNumber("cluster-slot-migration-write-pause-timeout", 10_000, 0, Long.MAX_VALUE);
     static final Setting<ClusterDownConfig.Coverage> CLUSTER_REQUIRE_FULL_COVERAGE = ALL.choice(
@@ -113,20 +114,20 @@ public record ClusterConfig(
 
     /// The subdirectory of `dir` that is used in place of `cluster-config-file`; empty if that directive has its
     /// default.
-    public static String subdirectory(Config config) {
+    public static String stateSubdirectory(Config config) {
         var name = String.valueOf(Path.of(configFile(config)).getFileName());
-        return name.equals(CLUSTER_CONFIG_FILE.initial()) ? "" : name + ".d";
+        return name.equals(CLUSTER_CONFIG_FILE.defaultValue()) ? "" : name + ".d";
     }
 
     /// `cluster-secret` and `second-cluster-secret`, if they are set. They are not components of this record, because
     /// the record may be logged.
     public static List<String> secrets(Config config) {
-        return SecurityConfig.passwords(config.get(CLUSTER_SECRET), config.get(SECOND_CLUSTER_SECRET));
+        return SecurityConfig.nonEmptyPasswords(config.get(CLUSTER_SECRET), config.get(SECOND_CLUSTER_SECRET));
     }
 
     /// How this node logs in at other processes. Outside a cluster, it sends what a replica of Redis sends, because its
     /// master may be Redis.
-    public static PeerLogin login(Config config) {
+    public static PeerLogin peerLogin(Config config) {
         var secret =
                 PeerLogin.ofClusterSecret(secrets(config).stream().findFirst().orElse(""));
         var replica = new PeerLogin(

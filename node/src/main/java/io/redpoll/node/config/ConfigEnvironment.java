@@ -26,17 +26,17 @@ import org.jspecify.annotations.Nullable;
 /// An error shows the name of a directive but not its value, which may be a password.
 final class ConfigEnvironment {
     private static final String PREFIX = "REDPOLL_CONF_";
-    private static final String DEFAULT_PROTECTED_MODE = "REDPOLL_DEFAULT_PROTECTED_MODE";
-    private static final String SAVE = PREFIX + "SAVE";
-    private static final String FILE = "_FILE";
+    private static final String PROTECTED_MODE_VARIABLE = "REDPOLL_DEFAULT_PROTECTED_MODE";
+    private static final String SAVE_VARIABLE = PREFIX + "SAVE";
+    private static final String FILE_SUFFIX = "_FILE";
     /// The prefixes of the environment variables of Bitnami's images.
     private static final List<String> PREFIXES_OF_BITNAMI = List.of("REDIS_", "VALKEY_");
 
     private static final String ALLOW_EMPTY_PASSWORD = "ALLOW_EMPTY_PASSWORD";
-    private static final String SENTINEL = "sentinel-";
+    private static final String SENTINEL_PREFIX = "sentinel-";
 
     /// Directives whose own name ends in `-file`, so that their variables look as if they named a file with the value.
-    static final Set<String> NAMES_OF_FILES = Set.of(
+    static final Set<String> DIRECTIVES_ENDING_IN_FILE = Set.of(
             "cluster-config-file",
             "tls-ca-cert-file",
             "tls-cert-file",
@@ -53,25 +53,25 @@ final class ConfigEnvironment {
 
     /// For the variables of Bitnami's sentinel images. If they were ignored, the container would run a data node
     /// instead of a sentinel.
-    private static final Replacement FOR_SENTINEL = new Replacement(
+    private static final Replacement SENTINEL_ADVICE = new Replacement(
             "for a sentinel, use the command redis-sentinel, and set REDPOLL_CONF_SENTINEL_MONITOR to"
                     + " 'NAME HOST PORT QUORUM'; for a replica, set REDPOLL_CONF_REPLICAOF to 'HOST PORT'",
             Set.of("sentinel", "replicaof", "slaveof"));
 
-    private static final Replacement FOR_USER_OF_MASTER = new Replacement(
+    private static final Replacement MASTER_USER_ADVICE = new Replacement(
             "for a replica, set REDPOLL_CONF_MASTERUSER; for a sentinel, set REDPOLL_CONF_SENTINEL_AUTH_USER to"
                     + " 'NAME USER'",
             Set.of("sentinel", "masteruser", "primaryuser"));
 
-    private static final Replacement FOR_PASSWORD_OF_MASTER = new Replacement(
+    private static final Replacement MASTER_PASSWORD_ADVICE = new Replacement(
             "for a replica, set REDPOLL_CONF_MASTERAUTH; for a sentinel, set REDPOLL_CONF_SENTINEL_AUTH_PASS to"
                     + " 'NAME PASSWORD'",
             Set.of("sentinel", "masterauth", "primaryauth"));
 
-    private static final Replacement FOR_SNAPSHOTS =
+    private static final Replacement SNAPSHOTS_ADVICE =
             new Replacement("set REDPOLL_CONF_SAVE to 'SECONDS CHANGES', or to nothing", Set.of("save"));
 
-    private static final Replacement FOR_CLUSTER = new Replacement(
+    private static final Replacement CLUSTER_ADVICE = new Replacement(
             "set REDPOLL_CONF_CLUSTER_ENABLED and REDPOLL_CONF_CLUSTER_SENTINELS, and start sentinels, which create the"
                     + " cluster",
             Set.of("cluster-enabled"));
@@ -80,16 +80,16 @@ final class ConfigEnvironment {
     /// replaces it, because ignoring it would start a server that is not what the user asked for.
     ///
     /// Kubernetes sets variables such as `REDIS_REPLICA_PORT` for its Services, so these cannot be refused.
-    private static final Map<String, Replacement> OF_BITNAMI = Map.ofEntries(
+    private static final Map<String, Replacement> BITNAMI_REPLACEMENTS = Map.ofEntries(
             Map.entry(
                     "REPLICATION_MODE",
                     new Replacement(
                             "for a replica, set REDPOLL_CONF_REPLICAOF to 'HOST PORT' of the master",
                             Set.of("replicaof", "slaveof"))),
-            Map.entry("MASTER_USER", FOR_USER_OF_MASTER),
-            Map.entry("PRIMARY_USER", FOR_USER_OF_MASTER),
-            Map.entry("MASTER_PASSWORD", FOR_PASSWORD_OF_MASTER),
-            Map.entry("PRIMARY_PASSWORD", FOR_PASSWORD_OF_MASTER),
+            Map.entry("MASTER_USER", MASTER_USER_ADVICE),
+            Map.entry("PRIMARY_USER", MASTER_USER_ADVICE),
+            Map.entry("MASTER_PASSWORD", MASTER_PASSWORD_ADVICE),
+            Map.entry("PRIMARY_PASSWORD", MASTER_PASSWORD_ADVICE),
             Map.entry(
                     "REPLICA_IP",
                     new Replacement(
@@ -108,66 +108,69 @@ final class ConfigEnvironment {
                             Set.of("tls-port"))),
             Map.entry("ACLFILE", new Replacement("set REDPOLL_CONF_ACLFILE", Set.of("aclfile"))),
             Map.entry("AOF_ENABLED", new Replacement("set REDPOLL_CONF_APPENDONLY to yes", Set.of("appendonly"))),
-            Map.entry("RDB_POLICY", FOR_SNAPSHOTS),
-            Map.entry("RDB_POLICY_DISABLED", FOR_SNAPSHOTS),
+            Map.entry("RDB_POLICY", SNAPSHOTS_ADVICE),
+            Map.entry("RDB_POLICY_DISABLED", SNAPSHOTS_ADVICE),
             Map.entry("DATA_DIR", new Replacement("mount the data at /data", Set.of("dir"))),
             Map.entry(
                     "OVERRIDES_FILE",
                     new Replacement("name the file as the first argument of the server instead", Set.of())),
             Map.entry("IO_THREADS", new Replacement("set REDPOLL_CONF_IO_THREADS", Set.of("io-threads"))),
-            Map.entry("NODES", FOR_CLUSTER),
-            Map.entry("CLUSTER_CREATOR", FOR_CLUSTER),
-            Map.entry("MASTER_HOST", FOR_SENTINEL),
-            Map.entry("PRIMARY_HOST", FOR_SENTINEL),
-            Map.entry("MASTER_SET", FOR_SENTINEL),
-            Map.entry("PRIMARY_SET", FOR_SENTINEL),
-            Map.entry("SENTINEL_QUORUM", FOR_SENTINEL),
-            Map.entry("SENTINEL_DOWN_AFTER_MILLISECONDS", FOR_SENTINEL),
-            Map.entry("SENTINEL_FAILOVER_TIMEOUT", FOR_SENTINEL),
+            Map.entry("NODES", CLUSTER_ADVICE),
+            Map.entry("CLUSTER_CREATOR", CLUSTER_ADVICE),
+            Map.entry("MASTER_HOST", SENTINEL_ADVICE),
+            Map.entry("PRIMARY_HOST", SENTINEL_ADVICE),
+            Map.entry("MASTER_SET", SENTINEL_ADVICE),
+            Map.entry("PRIMARY_SET", SENTINEL_ADVICE),
+            Map.entry("SENTINEL_QUORUM", SENTINEL_ADVICE),
+            Map.entry("SENTINEL_DOWN_AFTER_MILLISECONDS", SENTINEL_ADVICE),
+            Map.entry("SENTINEL_FAILOVER_TIMEOUT", SENTINEL_ADVICE),
             Map.entry(
                     "SENTINEL_PASSWORD", new Replacement("for a sentinel, set REDIS_PASSWORD", Set.of("requirepass"))));
 
     /// Values that ask for what this server does anyway.
-    private static final Set<String> HARMLESS = Set.of("", "master", "primary", "6379", "no", "false", "/data");
+    private static final Set<String> HARMLESS_VALUES = Set.of("", "master", "primary", "6379", "no", "false", "/data");
 
     private ConfigEnvironment() {}
 
     /// Reads the default that the container image changes. Unlike other variables, it does not override the file.
     static void readDefaults(Map<String, String> environment, List<ConfigLines.Line> into) throws ConfigFileException {
-        var value = environment.get(DEFAULT_PROTECTED_MODE);
+        var value = environment.get(PROTECTED_MODE_VARIABLE);
         if (value != null) {
-            add(DEFAULT_PROTECTED_MODE, ServerConfig.PROTECTED_MODE.name(), value, into);
+            addLines(PROTECTED_MODE_VARIABLE, ServerConfig.PROTECTED_MODE.name(), value, into);
         }
     }
 
     /// Removes the `save` lines if a variable has that directive. They would add up otherwise.
-    static void removeReplaced(Map<String, String> environment, List<ConfigLines.Line> earlier) {
-        if (environment.containsKey(SAVE) || environment.containsKey(SAVE + FILE)) {
+    static void removeOverriddenSaveLines(Map<String, String> environment, List<ConfigLines.Line> earlier) {
+        if (environment.containsKey(SAVE_VARIABLE) || environment.containsKey(SAVE_VARIABLE + FILE_SUFFIX)) {
             earlier.removeIf(line -> line.name().equals("save"));
         }
     }
 
     static void read(Map<String, String> environment, List<ConfigLines.Line> into) throws ConfigFileException {
-        removeReplaced(environment, into);
+        removeOverriddenSaveLines(environment, into);
         for (var prefix : PREFIXES_OF_BITNAMI) {
             var variable = prefix + "PASSWORD";
-            var password = value(variable, environment);
+            var password = readValue(variable, environment);
             // Compose files set the variable to an empty string if the user has not chosen a password. The password
             // from the configuration file then still applies.
             if (password != null && !password.isBlank()) {
-                add(variable, "requirepass", password, into);
+                addLines(variable, "requirepass", password, into);
             }
         }
         var names = new TreeSet<String>();
         for (var variable : environment.keySet()) {
             if (variable.startsWith(PREFIX)) {
-                names.add(isNameOfFile(variable) ? variable.substring(0, variable.length() - FILE.length()) : variable);
+                names.add(
+                        isFileVariable(variable)
+                                ? variable.substring(0, variable.length() - FILE_SUFFIX.length())
+                                : variable);
             }
         }
         for (var variable : names) {
-            var value = value(variable, environment);
+            var value = readValue(variable, environment);
             if (value != null) {
-                add(variable, directive(variable), value, into);
+                addLines(variable, directiveOf(variable), value, into);
             }
         }
     }
@@ -176,17 +179,17 @@ final class ConfigEnvironment {
     static void refuseVariablesOfBitnami(Map<String, String> environment, List<ConfigLines.Line> lines)
             throws ConfigFileException {
         var directives = lines.stream().map(ConfigLines.Line::name).collect(Collectors.toSet());
-        for (var entry : new TreeMap<>(OF_BITNAMI).entrySet()) {
+        for (var entry : new TreeMap<>(BITNAMI_REPLACEMENTS).entrySet()) {
             var replacement = entry.getValue();
             if (!Collections.disjoint(replacement.directives(), directives)) {
                 continue;
             }
             for (var prefix : PREFIXES_OF_BITNAMI) {
                 var variable = prefix + entry.getKey();
-                var value = environment.getOrDefault(variable, environment.getOrDefault(variable + FILE, ""));
-                if (!HARMLESS.contains(value)) {
-                    throw ConfigFileException.at(
-                            place(variable),
+                var value = environment.getOrDefault(variable, environment.getOrDefault(variable + FILE_SUFFIX, ""));
+                if (!HARMLESS_VALUES.contains(value)) {
+                    throw ConfigFileException.invalidLine(
+                            describeLocation(variable),
                             variable,
                             "This variable is not supported: " + replacement.advice() + ". The data is in /data");
                 }
@@ -204,24 +207,27 @@ final class ConfigEnvironment {
                 .filter(line -> line.name().equals("requirepass"))
                 .findFirst();
         if (last.isEmpty() || last.get().arguments().equals(List.of(""))) {
-            throw ConfigFileException.at(
-                    place(ALLOW_EMPTY_PASSWORD), "no", "There is no password: set REDIS_PASSWORD or requirepass");
+            throw ConfigFileException.invalidLine(
+                    describeLocation(ALLOW_EMPTY_PASSWORD),
+                    "no",
+                    "There is no password: set REDIS_PASSWORD or requirepass");
         }
     }
 
-    private static boolean isNameOfFile(String variable) {
-        return variable.endsWith(FILE) && !NAMES_OF_FILES.contains(directive(variable));
+    private static boolean isFileVariable(String variable) {
+        return variable.endsWith(FILE_SUFFIX) && !DIRECTIVES_ENDING_IN_FILE.contains(directiveOf(variable));
     }
 
-    private static String directive(String variable) {
+    private static String directiveOf(String variable) {
         return Ascii.toLowerCase(variable.substring(PREFIX.length())).replace('_', '-');
     }
 
     /// The value of the variable, or the content of the file that the variable with `_FILE` names; null if neither is
     /// set.
-    private static @Nullable String value(String variable, Map<String, String> environment) throws ConfigFileException {
+    private static @Nullable String readValue(String variable, Map<String, String> environment)
+            throws ConfigFileException {
         var value = environment.get(variable);
-        var file = environment.get(variable + FILE);
+        var file = environment.get(variable + FILE_SUFFIX);
         if (file == null) {
             return value;
         }
@@ -230,43 +236,50 @@ final class ConfigEnvironment {
             // Both may be set if they agree, because start scripts export the content of the file as the plain
             // variable.
             if (value != null && !value.equals(content.stripTrailing())) {
-                throw ConfigFileException.at(
-                        place(variable + FILE), file, variable + " is set as well, and they differ");
+                throw ConfigFileException.invalidLine(
+                        describeLocation(variable + FILE_SUFFIX), file, variable + " is set as well, and they differ");
             }
             return content;
         } catch (NoSuchFileException e) {
-            throw ConfigFileException.at(place(variable + FILE), file, "No such file or directory");
+            throw ConfigFileException.invalidLine(
+                    describeLocation(variable + FILE_SUFFIX), file, "No such file or directory");
         } catch (IOException e) {
-            throw ConfigFileException.at(place(variable + FILE), file, "Cannot read the file: " + ErrorText.of(e));
+            throw ConfigFileException.invalidLine(
+                    describeLocation(variable + FILE_SUFFIX), file, "Cannot read the file: " + ErrorText.of(e));
         }
     }
 
-    private static void add(String variable, String directive, String value, List<ConfigLines.Line> into)
+    private static void addLines(String variable, String directive, String value, List<ConfigLines.Line> into)
             throws ConfigFileException {
         for (var text : value.isEmpty() ? List.of("") : value.lines().toList()) {
-            var line = new ConfigLines.Line(place(variable), directive, words(variable, directive, text));
-            ConfigLines.add(line, into, List.of());
+            var line = new ConfigLines.Line(
+                    describeLocation(variable), directive, splitIntoWords(variable, directive, text));
+            ConfigLines.addOrInclude(line, into, List.of());
         }
     }
 
     /// Splits a variable into the words of a configuration line. The value stays one word, because a password may
     /// contain blanks and quotes; directives that take several words split it themselves. Only the values of
     /// `sentinel …` directives are split here.
-    private static List<String> words(String variable, String directive, String value) throws ConfigFileException {
-        if (!directive.startsWith(SENTINEL)) {
+    private static List<String> splitIntoWords(String variable, String directive, String value)
+            throws ConfigFileException {
+        if (!directive.startsWith(SENTINEL_PREFIX)) {
             return List.of(directive, value);
         }
         // After the name of the master, everything is the password.
-        var values = directive.equals(SENTINEL + "auth-pass") ? List.of(value.split(" ", 2)) : ConfigWords.split(value);
+        var values = directive.equals(SENTINEL_PREFIX + "auth-pass")
+                ? List.of(value.split(" ", 2))
+                : ConfigWords.split(value);
         if (values == null) {
-            throw ConfigFileException.at(place(variable), directive, "Unbalanced quotes in configuration line");
+            throw ConfigFileException.invalidLine(
+                    describeLocation(variable), directive, "Unbalanced quotes in configuration line");
         }
-        var words = new ArrayList<>(List.of("sentinel", directive.substring(SENTINEL.length())));
+        var words = new ArrayList<>(List.of("sentinel", directive.substring(SENTINEL_PREFIX.length())));
         words.addAll(values);
         return List.copyOf(words);
     }
 
-    private static String place(String variable) {
+    private static String describeLocation(String variable) {
         return "the environment variable " + variable;
     }
 }

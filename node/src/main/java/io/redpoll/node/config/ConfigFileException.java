@@ -20,9 +20,9 @@ public final class ConfigFileException extends Exception {
 
     /// A directive that is wrong.
     ///
-    /// @param place where it was read
-    public static ConfigFileException at(String place, String line, String reason) {
-        var reading = "Reading " + place;
+    /// @param location where it was read
+    public static ConfigFileException invalidLine(String location, String line, String reason) {
+        var reading = "Reading " + location;
         var report = """
 
                 *** FATAL CONFIG FILE ERROR (Redpoll) ***
@@ -30,7 +30,7 @@ public final class ConfigFileException extends Exception {
                 >>> '%s'
                 %s
                 """.formatted(reading, line, reason);
-        return new ConfigFileException(reading + ": " + line + ": " + reason, reason + " (" + place + ")", report);
+        return new ConfigFileException(reading + ": " + line + ": " + reason, reason + " (" + location + ")", report);
     }
 
     /// The reason and the place, without the line, which may have a password.

@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param file the main file, null if there is none
 public record ConfigLines(@Nullable Path file, List<Line> lines) {
-    static final String INPUT = "-";
+    static final String STDIN_ARGUMENT = "-";
 
     /// One directive.
     ///
-    /// @param place where it was read, for errors
+    /// @param location where it was read, for errors
     /// @param text to show in errors
     /// @param words at least one: the directive's name as it was written, then its arguments
-    public record Line(String place, String text, List<String> words) {
+    public record Line(String location, String text, List<String> words) {
         /// The directive in lower case.
         public String name() {
             return Ascii.toLowerCase(words.getFirst());
@@ -38,8 +38,8 @@ public record ConfigLines(@Nullable Path file, List<Line> lines) {
         }
 
         /// Creates the exception that reports this line as invalid.
-        public ConfigFileException wrong(String reason) {
-            return ConfigFileException.at(place, text, reason);
+        public ConfigFileException invalidLineError(String reason) {
+            return ConfigFileException.invalidLine(location, text, reason);
         }
     }
 
@@ -48,7 +48,7 @@ public record ConfigLines(@Nullable Path file, List<Line> lines) {
     }
 
     /// A copy that keeps only the last line of the given directive, and all lines of other directives.
-    ConfigLines lastOnly(String directive) {
+    ConfigLines withOnlyLastLineOf(String directive) {
         var kept = new ArrayList<>(lines);
         var overruled =
                 lines.stream().filter(line -> line.name().equals(directive)).toList();
@@ -58,62 +58,63 @@ public record ConfigLines(@Nullable Path file, List<Line> lines) {
 
     /// Whether a line stands in [#file()] itself.
     public boolean isInMainFile(Line line) {
-        return file != null && line.place().startsWith(placeIn(file.toString()));
+        return file != null && line.location().startsWith(locationPrefix(file.toString()));
     }
 
-    private static String placeIn(String file) {
+    private static String locationPrefix(String file) {
         return "the configuration file " + file + ", at line ";
     }
 
     /// Whether the command line asks to read directives from the standard input, as in `redpoll-node -`.
-    public static boolean readsInput(List<String> commandLine) {
+    public static boolean readsStdin(List<String> commandLine) {
         return !commandLine.isEmpty()
-                && (commandLine.getFirst().equals(INPUT)
-                        || commandLine.getLast().equals(INPUT));
+                && (commandLine.getFirst().equals(STDIN_ARGUMENT)
+                        || commandLine.getLast().equals(STDIN_ARGUMENT));
     }
 
-    private static void read(Path file, List<Line> into, List<Path> includedBy) throws ConfigFileException {
+    private static void readFile(Path file, List<Line> into, List<Path> includedBy) throws ConfigFileException {
         if (includedBy.contains(file)) {
             throw ConfigFileException.unreadable(file.toString(), "it includes itself");
         }
         var path = new ArrayList<>(includedBy);
         path.add(file);
-        read(file.toString(), text(file), into, path);
+        parseText(file.toString(), readText(file), into, path);
     }
 
     /// Adds the lines of a text.
     ///
-    /// @param path the files that are being read, which the text must not include again
-    static void read(String name, String all, List<Line> into, List<Path> path) throws ConfigFileException {
+    /// @param includedBy the files that are being read, which the text must not include again
+    static void parseText(String name, String content, List<Line> into, List<Path> includedBy)
+            throws ConfigFileException {
         int number = 0;
-        for (var raw : all.split("\n", -1)) {
+        for (var raw : content.split("\n", -1)) {
             number++;
             var text = raw.strip();
             if (text.isEmpty() || text.startsWith("#")) {
                 continue;
             }
-            var place = placeIn(name) + number;
+            var place = locationPrefix(name) + number;
             var words = ConfigWords.split(text);
             if (words == null || words.isEmpty()) {
-                throw ConfigFileException.at(place, text, "Unbalanced quotes in configuration line");
+                throw ConfigFileException.invalidLine(place, text, "Unbalanced quotes in configuration line");
             }
             var line = new Line(place, text, words);
-            add(line, into, path);
+            addOrInclude(line, into, includedBy);
         }
     }
 
     /// Adds a line, or the lines of the files that it includes.
-    static void add(Line line, List<Line> into, List<Path> path) throws ConfigFileException {
+    static void addOrInclude(Line line, List<Line> into, List<Path> includedBy) throws ConfigFileException {
         if (line.name().equals("include") && line.arguments().size() == 1) {
-            for (var included : included(line.arguments().getFirst())) {
-                read(included, into, path);
+            for (var included : resolveInclude(line.arguments().getFirst())) {
+                readFile(included, into, includedBy);
             }
         } else {
             into.add(line);
         }
     }
 
-    static String text(Path file) throws ConfigFileException {
+    static String readText(Path file) throws ConfigFileException {
         try {
             return LosslessUtf8.decode(Files.readAllBytes(file));
         } catch (NoSuchFileException e) {
@@ -124,7 +125,7 @@ public record ConfigLines(@Nullable Path file, List<Line> lines) {
     }
 
     /// A pattern that matches nothing includes nothing, even if its directory is missing.
-    private static List<Path> included(String name) throws ConfigFileException {
+    private static List<Path> resolveInclude(String name) throws ConfigFileException {
         if (name.chars().noneMatch(c -> c == '*' || c == '?' || c == '[')) {
             return List.of(Path.of(name).toAbsolutePath().normalize());
         }

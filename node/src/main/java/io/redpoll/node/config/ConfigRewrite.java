@@ -36,18 +36,18 @@ public final class ConfigRewrite {
     }
 
     /// The lines of the new file, and the configuration of a start with it.
-    record Result(List<String> lines, Config next) {}
+    record Result(List<String> lines, Config nextStartConfig) {}
 
     private final Config config;
     private final List<List<String>> users;
-    private final List<String> before;
-    private final List<String> after = new ArrayList<>();
-    private final Map<Setting<?>, Iterator<String>> wanted = new HashMap<>();
+    private final List<String> oldLines;
+    private final List<String> newLines = new ArrayList<>();
+    private final Map<Setting<?>, Iterator<String>> linesToWrite = new HashMap<>();
 
-    private ConfigRewrite(Config config, List<List<String>> users, List<String> before) {
+    private ConfigRewrite(Config config, List<List<String>> users, List<String> oldLines) {
         this.config = config;
         this.users = users;
-        this.before = before;
+        this.oldLines = oldLines;
     }
 
     /// Creates the new lines without writing them. They leave out the users of included files, the environment and the
@@ -55,57 +55,57 @@ public final class ConfigRewrite {
     ///
     /// @throws ConfigException if the next start would refuse them
     static Result prepare(Path file, Config config, NextStart nextStart) throws ConfigException, IOException {
-        var before = Files.exists(file) ? read(file) : List.<String>of();
+        var before = Files.exists(file) ? readLines(file) : List.<String>of();
         Config next;
         try {
-            next = nextStart.read(String.join("\n", new ConfigRewrite(config, List.of(), before).lines()));
+            next = nextStart.read(String.join("\n", new ConfigRewrite(config, List.of(), before).buildLines()));
         } catch (ConfigFileException e) {
-            throw refusal(e.summary());
+            throw wouldNotStartError(e.summary());
         }
         var elsewhere = next.get(AclConfig.USER);
         var names = elsewhere.stream().map(List::getFirst).collect(Collectors.toSet());
         var users = config.get(AclConfig.USER).stream()
                 .filter(user -> !names.contains(user.getFirst()))
                 .toList();
-        next.note(
+        next.setWithoutNotifying(
                 AclConfig.USER,
                 Stream.concat(elsewhere.stream(), users.stream()).toList());
-        return new Result(new ConfigRewrite(config, users, before).lines(), next);
+        return new Result(new ConfigRewrite(config, users, before).buildLines(), next);
     }
 
     /// The error of a rewrite after which the node would not start.
-    public static ConfigException refusal(String reason) {
+    public static ConfigException wouldNotStartError(String reason) {
         return new ConfigException("Rewriting config file: the node would not start again: " + reason);
     }
 
     /// The lines of the new file.
-    private List<String> lines() {
-        before.forEach(this::keepOrReplace);
+    private List<String> buildLines() {
+        oldLines.forEach(this::keepOrReplace);
         var missing = new ArrayList<String>();
         for (var setting : config.settings()) {
-            addMissing(setting, missing);
+            addMissingLines(setting, missing);
         }
-        if (!missing.isEmpty() && !after.contains(SIGNATURE)) {
-            if (!after.isEmpty() && !after.getLast().isEmpty()) {
-                after.add("");
+        if (!missing.isEmpty() && !newLines.contains(SIGNATURE)) {
+            if (!newLines.isEmpty() && !newLines.getLast().isEmpty()) {
+                newLines.add("");
             }
-            after.add(SIGNATURE);
+            newLines.add(SIGNATURE);
         }
-        after.addAll(missing);
-        return after;
+        newLines.addAll(missing);
+        return newLines;
     }
 
     private void keepOrReplace(String line) {
         var words = line.isBlank() || line.strip().startsWith("#") ? null : ConfigWords.split(line);
         var setting = words == null || words.isEmpty() ? null : config.find(words.getFirst());
         if (words == null || setting == null || !setting.isRewritten()) {
-            after.add(line);
+            newLines.add(line);
             return;
         }
-        var next = wanted.computeIfAbsent(setting, this::wantedLines);
+        var next = linesToWrite.computeIfAbsent(setting, this::wantedLines);
         if (next.hasNext()) {
             var replacement = next.next();
-            after.add(sameValue(setting, words.subList(1, words.size()), next) ? line : replacement);
+            newLines.add(hasCurrentValue(setting, words.subList(1, words.size()), next) ? line : replacement);
         }
     }
 
@@ -114,7 +114,7 @@ public final class ConfigRewrite {
     }
 
     private <T> List<String> linesOf(Setting<T> setting) {
-        return setting.lines(valueOf(setting));
+        return setting.configLines(valueOf(setting));
     }
 
     @SuppressWarnings("unchecked") // T is the type of the users then
@@ -123,43 +123,43 @@ public final class ConfigRewrite {
     }
 
     /// Whether the value needs only one line, and the present line already has it.
-    private <T> boolean sameValue(Setting<T> setting, List<String> words, Iterator<String> more) {
-        if (more.hasNext()) {
+    private <T> boolean hasCurrentValue(Setting<T> setting, List<String> words, Iterator<String> remainingLines) {
+        if (remainingLines.hasNext()) {
             return false;
         }
         try {
-            return setting.afterLine(setting.initial(), words, true).equals(valueOf(setting));
+            return setting.valueAfterLine(setting.defaultValue(), words, true).equals(valueOf(setting));
         } catch (ConfigException e) {
             return false;
         }
     }
 
-    private <T> void addMissing(Setting<T> setting, List<String> into) {
-        var lines = wanted.get(setting);
+    private <T> void addMissingLines(Setting<T> setting, List<String> into) {
+        var lines = linesToWrite.get(setting);
         if (lines != null) {
             lines.forEachRemaining(into::add);
-        } else if (setting.isRewritten() && !valueOf(setting).equals(setting.initial())) {
+        } else if (setting.isRewritten() && !valueOf(setting).equals(setting.defaultValue())) {
             into.addAll(linesOf(setting));
         }
     }
 
     /// The lines of a file, in [LosslessUtf8].
-    public static List<String> read(Path file) throws IOException {
+    public static List<String> readLines(Path file) throws IOException {
         var lines = new ArrayList<>(Files.readAllLines(file, StandardCharsets.ISO_8859_1));
         lines.replaceAll(line -> LosslessUtf8.decode(line.getBytes(StandardCharsets.ISO_8859_1)));
         return lines;
     }
 
     /// Replaces the file. Follows symbolic links, and keeps the permissions, because the file may contain passwords.
-    public static void replace(Path path, List<String> lines) throws IOException {
+    public static void replaceFile(Path path, List<String> lines) throws IOException {
         boolean isNew = Files.notExists(path);
         var file = isNew ? path : path.toRealPath();
-        var beside = file.resolveSibling(
+        var temporaryFile = file.resolveSibling(
                 file.getFileName() + "." + ProcessHandle.current().pid() + ".tmp");
         try {
-            PrivateFiles.createReplacement(beside, file, PrivateFiles.OWNER_ONLY)
+            PrivateFiles.createReplacement(temporaryFile, file, PrivateFiles.OWNER_ONLY)
                     .close();
-            try (var channel = FileChannel.open(beside, StandardOpenOption.WRITE);
+            try (var channel = FileChannel.open(temporaryFile, StandardOpenOption.WRITE);
                     var text = new BufferedOutputStream(Channels.newOutputStream(channel))) {
                 for (var line : lines) {
                     text.write(LosslessUtf8.encode(line));
@@ -168,10 +168,10 @@ public final class ConfigRewrite {
                 text.flush();
                 channel.force(true);
             }
-            Files.move(beside, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            Files.move(temporaryFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
             DurableFile.forceDirectoryOf(file);
         } finally {
-            Files.deleteIfExists(beside);
+            Files.deleteIfExists(temporaryFile);
         }
     }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param overrides the directives of the standard input, the environment and the command line, in this order
 public record ConfigSources(@Nullable Path file, List<Line> overrides, Map<String, String> environment) {
     private static final String COMMAND_LINE = "the command line";
-    private static final Set<String> WITHOUT_VALUE = Set.of("save", "sentinel");
+    private static final Set<String> OPTIONS_WITHOUT_VALUE = Set.of("save", "sentinel");
 
     /// Reads `[file] [--name value …]`.
     public static ConfigLines read(List<String> commandLine) throws ConfigFileException {
@@ -24,15 +24,15 @@ public record ConfigSources(@Nullable Path file, List<Line> overrides, Map<Strin
 
     /// Reads `[file] [-] [--name value …]`; the hyphen may also stand last.
     ///
-    /// @param input the text that a hyphen stands for
+    /// @param stdinText the text that a hyphen stands for
     /// @param environment variables, of which some set directives: see [ConfigEnvironment]
-    public static ConfigLines read(List<String> commandLine, String input, Map<String, String> environment)
+    public static ConfigLines read(List<String> commandLine, String stdinText, Map<String, String> environment)
             throws ConfigFileException {
-        return of(commandLine, input, environment).lines();
+        return of(commandLine, stdinText, environment).readLines();
     }
 
     /// See [#read(List, String, Map)].
-    static ConfigSources of(List<String> commandLine, String input, Map<String, String> environment)
+    static ConfigSources of(List<String> commandLine, String stdinText, Map<String, String> environment)
             throws ConfigFileException {
         var words = new ArrayList<>(commandLine);
         Path file = null;
@@ -40,27 +40,27 @@ public record ConfigSources(@Nullable Path file, List<Line> overrides, Map<Strin
             file = Path.of(words.removeFirst()).toAbsolutePath().normalize();
         }
         var overrides = new ArrayList<Line>();
-        if (ConfigLines.readsInput(words)) {
-            words.remove(words.getFirst().equals(ConfigLines.INPUT) ? 0 : words.size() - 1);
-            ConfigLines.read("the standard input", input, overrides, List.of());
+        if (ConfigLines.readsStdin(words)) {
+            words.remove(words.getFirst().equals(ConfigLines.STDIN_ARGUMENT) ? 0 : words.size() - 1);
+            ConfigLines.parseText("the standard input", stdinText, overrides, List.of());
         }
         ConfigEnvironment.read(environment, overrides);
-        options(words, overrides);
+        parseOptions(words, overrides);
         return new ConfigSources(file, List.copyOf(overrides), environment);
     }
 
-    ConfigLines lines() throws ConfigFileException {
-        return linesWith(file == null ? "" : ConfigLines.text(file));
+    ConfigLines readLines() throws ConfigFileException {
+        return linesWithMainFile(file == null ? "" : ConfigLines.readText(file));
     }
 
     /// The directives of a start at which the main file has this text.
-    ConfigLines linesWith(String fileText) throws ConfigFileException {
+    ConfigLines linesWithMainFile(String fileText) throws ConfigFileException {
         var lines = new ArrayList<Line>();
         ConfigEnvironment.readDefaults(environment, lines);
         if (file != null) {
-            ConfigLines.read(file.toString(), fileText, lines, List.of(file));
+            ConfigLines.parseText(file.toString(), fileText, lines, List.of(file));
         }
-        ConfigEnvironment.removeReplaced(environment, lines);
+        ConfigEnvironment.removeOverriddenSaveLines(environment, lines);
         lines.addAll(overrides);
         ConfigEnvironment.refuseVariablesOfBitnami(environment, lines);
         ConfigEnvironment.requirePassword(environment, lines);
@@ -69,17 +69,19 @@ public record ConfigSources(@Nullable Path file, List<Line> overrides, Map<Strin
 
     /// Parses the options of a command line. As in Redis, a word that begins with two hyphens names a directive, unless
     /// the previous directive still needs its value. `--save` and `--sentinel` need no value (server.c, main).
-    private static void options(List<String> arguments, List<Line> into) throws ConfigFileException {
+    private static void parseOptions(List<String> arguments, List<Line> into) throws ConfigFileException {
         List<String> words = new ArrayList<>();
         for (var argument : arguments) {
             boolean isName = argument.startsWith("--") && argument.length() > 2;
-            boolean lacksValue = words.size() == 1 && !WITHOUT_VALUE.contains(Ascii.toLowerCase(words.getFirst()));
+            boolean lacksValue =
+                    words.size() == 1 && !OPTIONS_WITHOUT_VALUE.contains(Ascii.toLowerCase(words.getFirst()));
             if (isName && !lacksValue) {
                 addOption(words, into);
                 var parts = ConfigWords.split(argument.substring(2));
                 words = new ArrayList<>(parts == null || parts.isEmpty() ? List.of(argument.substring(2)) : parts);
             } else if (words.isEmpty()) {
-                throw ConfigFileException.at(COMMAND_LINE, argument, "Bad directive or wrong number of arguments");
+                throw ConfigFileException.invalidLine(
+                        COMMAND_LINE, argument, "Bad directive or wrong number of arguments");
             } else {
                 words.add(argument);
             }
@@ -96,6 +98,6 @@ public record ConfigSources(@Nullable Path file, List<Line> overrides, Map<Strin
         }
         var quoted = words.stream().skip(1).map(ConfigWords::quote).toList();
         var text = words.getFirst() + (quoted.isEmpty() ? "" : " " + String.join(" ", quoted));
-        ConfigLines.add(new Line(COMMAND_LINE, text, List.copyOf(words)), into, List.of());
+        ConfigLines.addOrInclude(new Line(COMMAND_LINE, text, List.copyOf(words)), into, List.of());
     }
 }

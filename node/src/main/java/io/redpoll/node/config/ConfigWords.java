@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 /// character are escapes; between single quotes only `\'` is. A closing quote ends the word. Consecutive `\xHH` are the
 /// bytes of a text in [LosslessUtf8].
 public final class ConfigWords {
-    private static final CharMatcher ESCAPED =
+    private static final CharMatcher CHARS_TO_ESCAPE =
             CharMatcher.inRange(' ', '~').negate().or(CharMatcher.anyOf("\"\\")).precomputed();
 
     private final String line;
-    private int at;
+    private int position;
 
     private ConfigWords(String line) {
         this.line = line;
@@ -29,7 +29,7 @@ public final class ConfigWords {
         var words = new ConfigWords(line);
         var found = new ArrayList<String>();
         while (words.skipBlanks()) {
-            var word = words.next();
+            var word = words.readWord();
             if (word == null) {
                 return null;
             }
@@ -52,8 +52,8 @@ public final class ConfigWords {
     }
 
     /// The most characters that escapes add to a word when it is quoted.
-    public static long escapeLength(String word) {
-        return 3L * ESCAPED.countIn(word);
+    public static long escapeOverheadMax(String word) {
+        return 3L * CHARS_TO_ESCAPE.countIn(word);
     }
 
     /// The word in double quotes.
@@ -81,40 +81,42 @@ public final class ConfigWords {
     }
 
     private boolean skipBlanks() {
-        while (at < line.length() && isBlank(line.charAt(at))) {
-            at++;
+        while (position < line.length() && isBlank(line.charAt(position))) {
+            position++;
         }
-        return at < line.length();
+        return position < line.length();
     }
 
-    private @Nullable String next() {
+    private @Nullable String readWord() {
         var word = new StringBuilder();
-        while (at < line.length()) {
-            char c = line.charAt(at++);
+        while (position < line.length()) {
+            char c = line.charAt(position++);
             if (isBlank(c)) {
                 break;
             }
             if (c == '"' || c == '\'') {
-                boolean isClosed = c == '"' ? doubleQuoted(word) : singleQuoted(word);
-                return isClosed && (at == line.length() || isBlank(line.charAt(at))) ? word.toString() : null;
+                boolean isClosed = c == '"' ? readDoubleQuoted(word) : readSingleQuoted(word);
+                return isClosed && (position == line.length() || isBlank(line.charAt(position)))
+                        ? word.toString()
+                        : null;
             }
             word.append(c);
         }
         return word.toString();
     }
 
-    private boolean doubleQuoted(StringBuilder word) {
-        while (at < line.length()) {
-            if (isByte()) {
-                word.append(bytes());
+    private boolean readDoubleQuoted(StringBuilder word) {
+        while (position < line.length()) {
+            if (isAtHexEscape()) {
+                word.append(readHexEscapes());
                 continue;
             }
-            char c = line.charAt(at++);
+            char c = line.charAt(position++);
             if (c == '"') {
                 return true;
             }
-            if (c == '\\' && at < line.length()) {
-                word.append(escaped());
+            if (c == '\\' && position < line.length()) {
+                word.append(readEscapedChar());
             } else {
                 word.append(c);
             }
@@ -122,23 +124,23 @@ public final class ConfigWords {
         return false;
     }
 
-    private boolean isByte() {
-        return at + 3 < line.length()
-                && line.startsWith("\\x", at)
-                && HexFormat.isHexDigit(line.charAt(at + 2))
-                && HexFormat.isHexDigit(line.charAt(at + 3));
+    private boolean isAtHexEscape() {
+        return position + 3 < line.length()
+                && line.startsWith("\\x", position)
+                && HexFormat.isHexDigit(line.charAt(position + 2))
+                && HexFormat.isHexDigit(line.charAt(position + 3));
     }
 
-    private String bytes() {
+    private String readHexEscapes() {
         var bytes = new ByteArrayOutputStream();
-        for (; isByte(); at += 4) {
-            bytes.write(HexFormat.fromHexDigits(line, at + 2, at + 4));
+        for (; isAtHexEscape(); position += 4) {
+            bytes.write(HexFormat.fromHexDigits(line, position + 2, position + 4));
         }
         return LosslessUtf8.decode(bytes.toByteArray());
     }
 
-    private char escaped() {
-        char c = line.charAt(at++);
+    private char readEscapedChar() {
+        char c = line.charAt(position++);
         return switch (c) {
             case 'n' -> '\n';
             case 'r' -> '\r';
@@ -149,14 +151,14 @@ public final class ConfigWords {
         };
     }
 
-    private boolean singleQuoted(StringBuilder word) {
-        while (at < line.length()) {
-            char c = line.charAt(at++);
+    private boolean readSingleQuoted(StringBuilder word) {
+        while (position < line.length()) {
+            char c = line.charAt(position++);
             if (c == '\'') {
                 return true;
             }
-            if (c == '\\' && at < line.length() && line.charAt(at) == '\'') {
-                at++;
+            if (c == '\\' && position < line.length() && line.charAt(position) == '\'') {
+                position++;
                 word.append('\'');
             } else {
                 word.append(c);

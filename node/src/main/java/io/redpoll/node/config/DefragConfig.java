@@ -3,14 +3,14 @@ package io.redpoll.node.config;
 /// When and how fast memory is defragmented: `activedefrag` and `active-defrag-*`.
 ///
 /// @param ignoreBytes wasted bytes below which nothing is done
-/// @param lowerPercent waste, relative to the memory in use, at which defragmentation starts, with `cycleMinPercent` of
-///     one processor's time
-/// @param upperPercent waste at which `cycleMaxPercent` of the time is spent
+/// @param lowerThresholdPercent waste, relative to the memory in use, at which defragmentation starts, with
+///     `cycleMinPercent` of one processor's time
+/// @param upperThresholdPercent waste at which `cycleMaxPercent` of the time is spent
 public record DefragConfig(
-        boolean active,
+        boolean isActive,
         long ignoreBytes,
-        int lowerPercent,
-        int upperPercent,
+        int lowerThresholdPercent,
+        int upperThresholdPercent,
         int cycleMinPercent,
         int cycleMaxPercent) {
     /// Redis's defaults, but switched on, and with a tenth of its threshold for waste: here, moving a record changes
@@ -18,12 +18,12 @@ public record DefragConfig(
     public static final DefragConfig DEFAULT = new DefragConfig(true, 10L << 20, 10, 100, 1, 25);
 
     /// Replaces the default of `cycleMaxPercent` while the allocator holds a tenth more than `maxmemory`.
-    private static final int URGENT_PERCENT = 80;
+    private static final int URGENT_CYCLE_PERCENT = 80;
 
     /// Whether there is enough waste to start.
     public boolean isDue(long usedBytes, long reservedBytes) {
         long waste = reservedBytes - usedBytes;
-        return active && waste >= ignoreBytes && percent(waste, usedBytes) >= lowerPercent;
+        return isActive && waste >= ignoreBytes && percent(waste, usedBytes) >= lowerThresholdPercent;
     }
 
     /// Percent of one processor's time, in proportion to the waste. Far above `maxmemory`, it is the maximum.
@@ -31,10 +31,12 @@ public record DefragConfig(
     /// @param maxmemoryBytes 0 for no limit
     public int effortPercent(long usedBytes, long reservedBytes, long maxmemoryBytes) {
         if (maxmemoryBytes > 0 && reservedBytes - maxmemoryBytes > maxmemoryBytes / 10) {
-            return cycleMaxPercent == DEFAULT.cycleMaxPercent ? URGENT_PERCENT : cycleMaxPercent;
+            return cycleMaxPercent == DEFAULT.cycleMaxPercent ? URGENT_CYCLE_PERCENT : cycleMaxPercent;
         }
         double waste = percent(reservedBytes - usedBytes, usedBytes);
-        double share = upperPercent <= lowerPercent ? 1 : (waste - lowerPercent) / (upperPercent - lowerPercent);
+        double share = upperThresholdPercent <= lowerThresholdPercent
+                ? 1
+                : (waste - lowerThresholdPercent) / (upperThresholdPercent - lowerThresholdPercent);
         int percent = (int) (cycleMinPercent + Math.clamp(share, 0, 1) * (cycleMaxPercent - cycleMinPercent));
         return Math.max(1, percent);
     }

@@ -8,19 +8,19 @@ public enum Dialect {
     REDIS("redis", "8.6.0", "8.6.0"),
     VALKEY("valkey", "9.1.0", "7.2.4");
 
-    private final String server;
+    private final String serverName;
     private final String version;
     private final String redisVersion;
 
-    Dialect(String server, String version, String redisVersion) {
-        this.server = server;
+    Dialect(String serverName, String version, String redisVersion) {
+        this.serverName = serverName;
         this.version = version;
         this.redisVersion = redisVersion;
     }
 
     /// The name of the server in HELLO.
     public String server() {
-        return server;
+        return serverName;
     }
 
     /// The server's own version, in HELLO.

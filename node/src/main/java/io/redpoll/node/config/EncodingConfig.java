@@ -13,9 +13,9 @@ package io.redpoll.node.config;
 /// @param sortedSetValueBytesMax `zset-max-listpack-value`: bytes of each of its members
 /// @param streamNodeBytesMax `stream-node-max-bytes`: bytes of one node of a stream; 0 for no limit
 /// @param streamNodeEntriesMax `stream-node-max-entries`: entries of one node of a stream; 0 for no limit
-/// @param streamIdSeconds `stream-idmp-duration`: how long a stream keeps the ids of idempotent producers
-/// @param streamIdsMax `stream-idmp-maxsize`: how many it keeps for each producer
-/// @param hyperLogLogBytesMax `hll-sparse-max-bytes`: bytes of a sparse HyperLogLog
+/// @param streamIdempotencySeconds `stream-idmp-duration`: how long a stream keeps the ids of idempotent producers
+/// @param streamIdempotentIdsMax `stream-idmp-maxsize`: how many it keeps for each producer
+/// @param hllSparseBytesMax `hll-sparse-max-bytes`: bytes of a sparse HyperLogLog
 public record EncodingConfig(
         long hashEntriesMax,
         long hashValueBytesMax,
@@ -27,9 +27,9 @@ public record EncodingConfig(
         long sortedSetValueBytesMax,
         long streamNodeBytesMax,
         long streamNodeEntriesMax,
-        int streamIdSeconds,
-        int streamIdsMax,
-        long hyperLogLogBytesMax) {
+        int streamIdempotencySeconds,
+        int streamIdempotentIdsMax,
+        long hllSparseBytesMax) {
     /// Redis's defaults. Redis 7.0 has no packed sets; their defaults are those of 7.2.
     public static final EncodingConfig DEFAULT =
             new EncodingConfig(512, 64, -2, 512, 128, 64, 128, 64, 4096, 100, 100, 100, 3000);
@@ -45,7 +45,7 @@ public record EncodingConfig(
     private static final int SMALLEST_NODE_BYTES = 4096;
 
     /// The lowest meaningful `list-max-listpack-size`. Lower values are accepted, and mean the same.
-    private static final int LAST_NODE_SIZE = -5;
+    private static final int LIST_NODE_SIZE_MIN = -5;
 
     /// The size limit of a list node whose configured limit is a number of elements, as in Redis (quicklist.c,
     /// SIZE_SAFETY_LIMIT).
@@ -54,13 +54,13 @@ public record EncodingConfig(
     static final Settings ALL = new Settings();
     static final Setting<Long> HASH_MAX_LISTPACK_ENTRIES = ALL.longNumber(
                     "hash-max-listpack-entries", DEFAULT.hashEntriesMax, 0, Long.MAX_VALUE)
-            .formerly("hash-max-ziplist-entries");
+            .withAliases("hash-max-ziplist-entries");
     static final Setting<Long> HASH_MAX_LISTPACK_VALUE = ALL.memory(
                     "hash-max-listpack-value", DEFAULT.hashValueBytesMax, 0, Long.MAX_VALUE)
-            .formerly("hash-max-ziplist-value");
+            .withAliases("hash-max-ziplist-value");
     static final Setting<Integer> LIST_MAX_LISTPACK_SIZE = ALL.number(
                     "list-max-listpack-size", DEFAULT.listNodeSize, Integer.MIN_VALUE, Integer.MAX_VALUE)
-            .formerly("list-max-ziplist-size");
+            .withAliases("list-max-ziplist-size");
     static final Setting<Long> SET_MAX_INTSET_ENTRIES =
             ALL.longNumber("set-max-intset-entries", DEFAULT.setIntegersMax, 0, Long.MAX_VALUE);
     static final Setting<Long> SET_MAX_LISTPACK_ENTRIES =
@@ -69,20 +69,20 @@ public record EncodingConfig(
             ALL.memory("set-max-listpack-value", DEFAULT.setValueBytesMax, 0, Long.MAX_VALUE);
     static final Setting<Long> ZSET_MAX_LISTPACK_ENTRIES = ALL.longNumber(
                     "zset-max-listpack-entries", DEFAULT.sortedSetEntriesMax, 0, Long.MAX_VALUE)
-            .formerly("zset-max-ziplist-entries");
+            .withAliases("zset-max-ziplist-entries");
     static final Setting<Long> ZSET_MAX_LISTPACK_VALUE = ALL.memory(
                     "zset-max-listpack-value", DEFAULT.sortedSetValueBytesMax, 0, Long.MAX_VALUE)
-            .formerly("zset-max-ziplist-value");
+            .withAliases("zset-max-ziplist-value");
     static final Setting<Long> STREAM_NODE_MAX_BYTES =
             ALL.memory("stream-node-max-bytes", DEFAULT.streamNodeBytesMax, 0, Long.MAX_VALUE);
     static final Setting<Long> STREAM_NODE_MAX_ENTRIES =
             ALL.longNumber("stream-node-max-entries", DEFAULT.streamNodeEntriesMax, 0, Long.MAX_VALUE);
     static final Setting<Integer> STREAM_IDMP_DURATION =
-            ALL.number("stream-idmp-duration", DEFAULT.streamIdSeconds, 1, 86_400);
+            ALL.number("stream-idmp-duration", DEFAULT.streamIdempotencySeconds, 1, 86_400);
     static final Setting<Integer> STREAM_IDMP_MAXSIZE =
-            ALL.number("stream-idmp-maxsize", DEFAULT.streamIdsMax, 1, 10_000);
+            ALL.number("stream-idmp-maxsize", DEFAULT.streamIdempotentIdsMax, 1, 10_000);
     static final Setting<Long> HLL_SPARSE_MAX_BYTES =
-            ALL.memory("hll-sparse-max-bytes", DEFAULT.hyperLogLogBytesMax, 0, Long.MAX_VALUE);
+            ALL.memory("hll-sparse-max-bytes", DEFAULT.hllSparseBytesMax, 0, Long.MAX_VALUE);
 
     /// The settings as they are now.
     public static EncodingConfig of(Config config) {
@@ -107,7 +107,7 @@ public record EncodingConfig(
         // As in Redis: −1 is 4 KiB and each further step doubles it; 0 allows one element (quicklist.c).
         return listNodeSize >= 0
                 ? SAFE_NODE_BYTES
-                : SMALLEST_NODE_BYTES << (-1 - Math.max(listNodeSize, LAST_NODE_SIZE));
+                : SMALLEST_NODE_BYTES << (-1 - Math.max(listNodeSize, LIST_NODE_SIZE_MIN));
     }
 
     /// The most elements in a list's node.

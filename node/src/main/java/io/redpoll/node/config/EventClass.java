@@ -28,7 +28,7 @@ public enum EventClass {
 
     KEY_MISS('m', 1 << 15);
 
-    private static final int LAST_OF_ALL = 1 << 9;
+    private static final int LAST_BIT_IN_ALIAS_A = 1 << 9;
 
     private final char character;
     private final int bit;
@@ -44,8 +44,8 @@ public enum EventClass {
     }
 
     /// Whether `A` includes it.
-    public boolean isInAll() {
-        return bit <= LAST_OF_ALL;
+    public boolean isInAliasA() {
+        return bit <= LAST_BIT_IN_ALIAS_A;
     }
 
     /// Its bit in a set of classes.

@@ -6,7 +6,7 @@ package io.redpoll.node.config;
 public record EventClasses(int bits) {
     public static final EventClasses NONE = new EventClasses(0);
 
-    private static final char ALL = 'A';
+    private static final char ALL_CLASSES_ALIAS = 'A';
 
     /// Whether the set has a class.
     public boolean has(EventClass type) {
@@ -14,18 +14,18 @@ public record EventClasses(int bits) {
     }
 
     /// Whether events of the class are published at all.
-    public boolean tells(EventClass type) {
+    public boolean publishes(EventClass type) {
         return has(type) && (has(EventClass.KEYSPACE) || has(EventClass.KEYEVENT));
     }
 
-    static SettingType<EventClasses> type() {
-        return SettingType.of(EventClasses::read, EventClasses::toString);
+    static SettingType<EventClasses> settingType() {
+        return SettingType.of(EventClasses::parse, EventClasses::toString);
     }
 
-    private static EventClasses read(String word) throws ConfigException {
+    private static EventClasses parse(String word) throws ConfigException {
         int bits = 0;
         for (int i = 0; i < word.length(); i++) {
-            int found = bits(word.charAt(i));
+            int found = bitsOf(word.charAt(i));
             if (found == 0) {
                 throw new ConfigException("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
             }
@@ -34,10 +34,10 @@ public record EventClasses(int bits) {
         return new EventClasses(bits);
     }
 
-    private static int bits(char character) {
+    private static int bitsOf(char character) {
         int bits = 0;
         for (var type : EventClass.values()) {
-            if (type.character() == character || (character == ALL && type.isInAll())) {
+            if (type.character() == character || (character == ALL_CLASSES_ALIAS && type.isInAliasA())) {
                 bits |= type.bit();
             }
         }
@@ -49,12 +49,12 @@ public record EventClasses(int bits) {
     @Override
     public String toString() {
         var text = new StringBuilder();
-        boolean all = (bits & bits(ALL)) == bits(ALL);
+        boolean all = (bits & bitsOf(ALL_CLASSES_ALIAS)) == bitsOf(ALL_CLASSES_ALIAS);
         if (all) {
-            text.append(ALL);
+            text.append(ALL_CLASSES_ALIAS);
         }
         for (var type : EventClass.values()) {
-            if (has(type) && !(all && type.isInAll())) {
+            if (has(type) && !(all && type.isInAliasA())) {
                 text.append(type.character());
             }
         }

@@ -24,19 +24,19 @@ public enum EvictionPolicy {
     /// Of a random sample of keys that expire, the one that would expire first.
     VOLATILE_TTL(true);
 
-    private final boolean onlyVolatile;
+    private final boolean evictsOnlyVolatile;
 
-    EvictionPolicy(boolean onlyVolatile) {
-        this.onlyVolatile = onlyVolatile;
+    EvictionPolicy(boolean evictsOnlyVolatile) {
+        this.evictsOnlyVolatile = evictsOnlyVolatile;
     }
 
     /// Whether the policy needs to know how often keys are used, instead of when they were last used.
-    public boolean countsUses() {
+    public boolean tracksFrequency() {
         return this == ALLKEYS_LFU || this == VOLATILE_LFU;
     }
 
     /// Whether the policy needs to know when keys were last used.
-    public boolean ordersByUse() {
+    public boolean tracksRecency() {
         return this == ALLKEYS_LRU || this == VOLATILE_LRU || ignoresReads();
     }
 
@@ -47,6 +47,6 @@ public enum EvictionPolicy {
 
     /// Whether keys without an expiry are never evicted.
     public boolean onlyVolatile() {
-        return onlyVolatile;
+        return evictsOnlyVolatile;
     }
 }

@@ -11,11 +11,11 @@ package io.redpoll.node.config;
 public record ExternalAccessConfig(int port, int tlsPort, String announceHost, int announcePort, int announceTlsPort) {
     static final Settings ALL = new Settings();
     static final Setting<Integer> PORT =
-            ALL.number("cluster-external-port", 0, 0, 65_535).fixedOfOurs();
+            ALL.number("cluster-external-port", 0, 0, 65_535).immutableUnlessUnchanged();
     static final Setting<Integer> TLS_PORT =
-            ALL.number("cluster-external-tls-port", 0, 0, 65_535).fixedOfOurs();
+            ALL.number("cluster-external-tls-port", 0, 0, 65_535).immutableUnlessUnchanged();
     static final Setting<String> ANNOUNCE_IP =
-            ALL.text("cluster-announce-client-ip", "").formerly("cluster-announce-client-ipv4");
+            ALL.text("cluster-announce-client-ip", "").withAliases("cluster-announce-client-ipv4");
     static final Setting<Integer> ANNOUNCE_PORT = ALL.number("cluster-announce-client-port", 0, 0, 65_535);
     static final Setting<Integer> ANNOUNCE_TLS_PORT = ALL.number("cluster-announce-client-tls-port", 0, 0, 65_535);
 
@@ -26,7 +26,7 @@ public record ExternalAccessConfig(int port, int tlsPort, String announceHost, i
 
     /// Whether external clients have a port of their own. If not, all clients get the addresses from
     /// `cluster-announce-client-…`, as in Valkey.
-    public boolean hasPort() {
+    public boolean hasExternalPort() {
         return port != 0 || tlsPort != 0;
     }
 

@@ -4,35 +4,35 @@ import java.nio.file.Path;
 
 /// Settings of the journal and its append-only file; Redis's directives and defaults.
 ///
-/// @param appendOnly `appendonly`: whether there is a file at all
+/// @param isAppendOnly `appendonly`: whether there is a file at all
 /// @param directory `dir`: where `appendDirectory` lies
-/// @param appendDirectory `appenddirname`: the name of a directory, not a path
-/// @param appendFile `appendfilename`: the prefix of the names of all its files
+/// @param appendDirectoryName `appenddirname`: the name of a directory, not a path
+/// @param appendFileName `appendfilename`: the prefix of the names of all its files
 /// @param fsync `appendfsync`
-/// @param fsyncPausedOnRewrite `no-appendfsync-on-rewrite`
+/// @param pausesFsyncOnRewrite `no-appendfsync-on-rewrite`
 /// @param rewritePercentage `auto-aof-rewrite-percentage`: growth over the size after the last rewrite; 0 for
 /// never
 /// @param rewriteMinBytes `auto-aof-rewrite-min-size`
-/// @param loadTruncated `aof-load-truncated`: whether an incomplete record at the end is cut off; otherwise the node
-///     refuses to start
-/// @param verify `aof-verify`: whether files are loaded that were edited
-/// @param timestamps `aof-timestamp-enabled`: whether the file contains the time of its commands
+/// @param loadsTruncatedFile `aof-load-truncated`: whether an incomplete record at the end is cut off; otherwise the
+///     node refuses to start
+/// @param verifyMode `aof-verify`: whether files are loaded that were edited
+/// @param writesTimestamps `aof-timestamp-enabled`: whether the file contains the time of its commands
 /// @param backlogBytes `repl-backlog-size`: how much is kept in memory for replicas that reconnect
 /// @param replicaLagBytesMax `client-output-buffer-limit replica`, the hard limit: a replica further behind than
 ///     this loses its place and needs a full resynchronization; 0 for no limit
 @SuppressWarnings("InvalidParam") // the similar words are directives
 public record JournalConfig(
-        boolean appendOnly,
+        boolean isAppendOnly,
         Path directory,
-        String appendDirectory,
-        String appendFile,
+        String appendDirectoryName,
+        String appendFileName,
         Fsync fsync,
-        boolean fsyncPausedOnRewrite,
+        boolean pausesFsyncOnRewrite,
         int rewritePercentage,
         long rewriteMinBytes,
-        boolean loadTruncated,
-        Verify verify,
-        boolean timestamps,
+        boolean loadsTruncatedFile,
+        Verify verifyMode,
+        boolean writesTimestamps,
         long backlogBytes,
         long replicaLagBytesMax) {
 
@@ -55,14 +55,14 @@ public record JournalConfig(
     }
 
     public JournalConfig {
-        requireName("appenddirname", appendDirectory);
-        requireName("appendfilename", appendFile);
+        requirePlainFileName("appenddirname", appendDirectoryName);
+        requirePlainFileName("appendfilename", appendFileName);
         if (rewritePercentage < 0 || rewriteMinBytes < 0 || backlogBytes < 0 || replicaLagBytesMax < 0) {
             throw new IllegalArgumentException("sizes of the append-only file must not be negative");
         }
     }
 
-    private static void requireName(String directive, String name) {
+    private static void requirePlainFileName(String directive, String name) {
         if (name.isEmpty() || name.indexOf('/') >= 0 || name.indexOf('\n') >= 0 || name.indexOf('"') >= 0) {
             throw new IllegalArgumentException(directive + " must be a plain file name");
         }
@@ -74,12 +74,12 @@ public record JournalConfig(
     }
 
     /// Redis's defaults except for the names.
-    public static JournalConfig defaults(Path directory, String appendDirectory, String appendFile) {
+    public static JournalConfig defaults(Path directory, String appendDirectoryName, String appendFileName) {
         return new JournalConfig(
                 false,
                 directory,
-                appendDirectory,
-                appendFile,
+                appendDirectoryName,
+                appendFileName,
                 Fsync.EVERYSEC,
                 false,
                 100,
@@ -94,23 +94,23 @@ public record JournalConfig(
     /// The same settings with another `dir`.
     public JournalConfig withDirectory(Path other) {
         return new JournalConfig(
-                appendOnly,
+                isAppendOnly,
                 other,
-                appendDirectory,
-                appendFile,
+                appendDirectoryName,
+                appendFileName,
                 fsync,
-                fsyncPausedOnRewrite,
+                pausesFsyncOnRewrite,
                 rewritePercentage,
                 rewriteMinBytes,
-                loadTruncated,
-                verify,
-                timestamps,
+                loadsTruncatedFile,
+                verifyMode,
+                writesTimestamps,
                 backlogBytes,
                 replicaLagBytesMax);
     }
 
     /// Where the files of the log are.
-    public Path path() {
-        return directory.resolve(appendDirectory);
+    public Path appendDirectoryPath() {
+        return directory.resolve(appendDirectoryName);
     }
 }

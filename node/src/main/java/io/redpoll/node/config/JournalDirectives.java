@@ -11,15 +11,16 @@ public final class JournalDirectives {
     static final Settings ALL = new Settings();
     static final Setting<Path> DIR = ALL.add(
                     "dir",
-                    SettingType.of(JournalDirectives::directory, Path::toString),
+                    SettingType.of(JournalDirectives::parseDirectory, Path::toString),
                     Path.of("").toAbsolutePath())
-            .guarded();
+            .protectedConfig();
     static final Setting<Boolean> APPENDONLY = ALL.yesNo("appendonly", false);
-    static final Setting<String> APPENDDIRNAME =
-            ALL.add("appenddirname", fileName("appenddirname"), "appendonlydir").fixed();
+    static final Setting<String> APPENDDIRNAME = ALL.add(
+                    "appenddirname", fileNameType("appenddirname"), "appendonlydir")
+            .immutable();
     static final Setting<String> APPENDFILENAME = ALL.add(
-                    "appendfilename", fileName("appendfilename"), "appendonly.aof")
-            .fixed();
+                    "appendfilename", fileNameType("appendfilename"), "appendonly.aof")
+            .immutable();
     static final Setting<Fsync> APPENDFSYNC = ALL.choice("appendfsync", Fsync.class, Fsync.EVERYSEC);
     static final Setting<Boolean> NO_APPENDFSYNC_ON_REWRITE = ALL.yesNo("no-appendfsync-on-rewrite", false);
     static final Setting<Integer> AUTO_AOF_REWRITE_PERCENTAGE =
@@ -40,7 +41,7 @@ public final class JournalDirectives {
                 config.get(DIR),
                 config.get(APPENDDIRNAME),
                 config.get(APPENDFILENAME),
-                StrictConfig.of(config).needsDisk() ? Fsync.ALWAYS : config.get(APPENDFSYNC),
+                StrictConfig.of(config).requiresDiskDurability() ? Fsync.ALWAYS : config.get(APPENDFSYNC),
                 config.get(NO_APPENDFSYNC_ON_REWRITE),
                 config.get(AUTO_AOF_REWRITE_PERCENTAGE),
                 config.get(AUTO_AOF_REWRITE_MIN_SIZE),
@@ -50,11 +51,11 @@ public final class JournalDirectives {
                 config.get(REPL_BACKLOG_SIZE),
                 config.get(ServerConfig.CLIENT_OUTPUT_BUFFER_LIMIT)
                         .replica()
-                        .within(ProcessMemoryLimit.ofProcess())
+                        .cappedBy(ProcessMemoryLimit.ofProcess())
                         .hardBytes());
     }
 
-    private static Path directory(String word) throws ConfigException {
+    private static Path parseDirectory(String word) throws ConfigException {
         try {
             var path = Path.of(word).toAbsolutePath().normalize();
             if (Files.isDirectory(path)) {
@@ -66,7 +67,7 @@ public final class JournalDirectives {
         throw new ConfigException("Can't use '" + word + "' as dir: No such directory");
     }
 
-    static SettingType<String> fileName(String directive) {
+    static SettingType<String> fileNameType(String directive) {
         return SettingType.of(
                 word -> {
                     if (word.isEmpty() || word.indexOf('/') >= 0 || word.indexOf('\n') >= 0 || word.indexOf('"') >= 0) {

@@ -6,28 +6,28 @@ package io.redpoll.node.config;
 ///
 /// All but the number of databases may change while the node runs. Any thread reads the current values at each use.
 public final class KeyspaceConfig {
-    public static final int DATABASES = 16;
+    public static final int DATABASES_DEFAULT = 16;
     public static final int DATABASES_MAX = 65_536;
-    public static final int SAMPLES = 5;
-    public static final int TENACITY = 10;
+    public static final int SAMPLES_DEFAULT = 5;
+    public static final int TENACITY_DEFAULT = 10;
     public static final int TENACITY_MAX = 100;
-    public static final int LFU_LOG_FACTOR = 10;
-    public static final int LFU_DECAY_MINUTES = 1;
+    public static final int LFU_LOG_FACTOR_DEFAULT = 10;
+    public static final int LFU_DECAY_MINUTES_DEFAULT = 1;
 
     private final int databases;
     private volatile long maxmemoryBytes;
-    private volatile EvictionPolicy policy = EvictionPolicy.NOEVICTION;
-    private volatile int samples = SAMPLES;
-    private volatile int tenacity = TENACITY;
-    private volatile int lfuLogFactor = LFU_LOG_FACTOR;
-    private volatile int lfuDecayMinutes = LFU_DECAY_MINUTES;
+    private volatile EvictionPolicy evictionPolicy = EvictionPolicy.NOEVICTION;
+    private volatile int evictionSamples = SAMPLES_DEFAULT;
+    private volatile int evictionTenacity = TENACITY_DEFAULT;
+    private volatile int lfuLogFactor = LFU_LOG_FACTOR_DEFAULT;
+    private volatile int lfuDecayMinutes = LFU_DECAY_MINUTES_DEFAULT;
     private volatile DefragConfig defrag = DefragConfig.DEFAULT;
     private volatile boolean isImporting;
     private volatile EncodingConfig encodings = EncodingConfig.DEFAULT;
 
     /// Redis's defaults: no limit, no eviction.
     public KeyspaceConfig() {
-        this(DATABASES);
+        this(DATABASES_DEFAULT);
     }
 
     public KeyspaceConfig(int databases) {
@@ -55,38 +55,38 @@ public final class KeyspaceConfig {
     }
 
     public EvictionPolicy policy() {
-        return policy;
+        return evictionPolicy;
     }
 
-    public KeyspaceConfig policy(EvictionPolicy policy) {
-        this.policy = policy;
+    public KeyspaceConfig evictionPolicy(EvictionPolicy policy) {
+        this.evictionPolicy = policy;
         return this;
     }
 
     /// How many random keys an eviction compares: more is closer to the true order and slower.
     public int samples() {
-        return samples;
+        return evictionSamples;
     }
 
-    public KeyspaceConfig samples(int samples) {
+    public KeyspaceConfig evictionSamples(int samples) {
         if (samples < 1 || samples > 64) {
             throw new IllegalArgumentException("maxmemory-samples must be from 1 to 64, not " + samples);
         }
-        this.samples = samples;
+        this.evictionSamples = samples;
         return this;
     }
 
     /// From 0 to 100: how long a command evicts keys itself before it leaves the rest to later commands and the
     /// background thread. At 100, it continues until there is room.
-    public int tenacity() {
-        return tenacity;
+    public int evictionTenacity() {
+        return evictionTenacity;
     }
 
-    public KeyspaceConfig tenacity(int tenacity) {
+    public KeyspaceConfig evictionTenacity(int tenacity) {
         if (tenacity < 0 || tenacity > TENACITY_MAX) {
             throw new IllegalArgumentException("maxmemory-eviction-tenacity must be from 0 to 100, not " + tenacity);
         }
-        this.tenacity = tenacity;
+        this.evictionTenacity = tenacity;
         return this;
     }
 
@@ -125,8 +125,8 @@ public final class KeyspaceConfig {
         return isImporting;
     }
 
-    public KeyspaceConfig importing(boolean is) {
-        this.isImporting = is;
+    public KeyspaceConfig setImporting(boolean isImporting) {
+        this.isImporting = isImporting;
         return this;
     }
 

@@ -4,30 +4,31 @@ package io.redpoll.node.config;
 public final class KeyspaceDirectives {
     static final Settings ALL = new Settings();
     static final Setting<Integer> DATABASES = ALL.number(
-                    "databases", KeyspaceConfig.DATABASES, 1, KeyspaceConfig.DATABASES_MAX)
-            .fixed();
+                    "databases", KeyspaceConfig.DATABASES_DEFAULT, 1, KeyspaceConfig.DATABASES_MAX)
+            .immutable();
     static final Setting<Long> MAXMEMORY =
-            ALL.memory("maxmemory", ProcessMemoryLimit.ofProcess().maxmemoryBytes(), 0, Long.MAX_VALUE);
+            ALL.memory("maxmemory", ProcessMemoryLimit.ofProcess().defaultMaxmemoryBytes(), 0, Long.MAX_VALUE);
     static final Setting<EvictionPolicy> MAXMEMORY_POLICY =
             ALL.choice("maxmemory-policy", EvictionPolicy.class, EvictionPolicy.NOEVICTION);
-    static final Setting<Integer> MAXMEMORY_SAMPLES = ALL.number("maxmemory-samples", KeyspaceConfig.SAMPLES, 1, 64);
+    static final Setting<Integer> MAXMEMORY_SAMPLES =
+            ALL.number("maxmemory-samples", KeyspaceConfig.SAMPLES_DEFAULT, 1, 64);
     static final Setting<Integer> MAXMEMORY_EVICTION_TENACITY =
-            ALL.number("maxmemory-eviction-tenacity", KeyspaceConfig.TENACITY, 0, KeyspaceConfig.TENACITY_MAX);
+            ALL.number("maxmemory-eviction-tenacity", KeyspaceConfig.TENACITY_DEFAULT, 0, KeyspaceConfig.TENACITY_MAX);
     static final Setting<Integer> LFU_LOG_FACTOR =
-            ALL.number("lfu-log-factor", KeyspaceConfig.LFU_LOG_FACTOR, 0, Integer.MAX_VALUE);
+            ALL.number("lfu-log-factor", KeyspaceConfig.LFU_LOG_FACTOR_DEFAULT, 0, Integer.MAX_VALUE);
     static final Setting<Integer> LFU_DECAY_TIME =
-            ALL.number("lfu-decay-time", KeyspaceConfig.LFU_DECAY_MINUTES, 0, Integer.MAX_VALUE);
+            ALL.number("lfu-decay-time", KeyspaceConfig.LFU_DECAY_MINUTES_DEFAULT, 0, Integer.MAX_VALUE);
     static final Setting<Boolean> IMPORT_MODE = ALL.yesNo("import-mode", false);
-    static final Setting<Boolean> ACTIVEDEFRAG = ALL.yesNo("activedefrag", DefragConfig.DEFAULT.active());
-    static final Setting<Long> IGNORE_BYTES =
+    static final Setting<Boolean> ACTIVEDEFRAG = ALL.yesNo("activedefrag", DefragConfig.DEFAULT.isActive());
+    static final Setting<Long> ACTIVE_DEFRAG_IGNORE_BYTES =
             ALL.memory("active-defrag-ignore-bytes", DefragConfig.DEFAULT.ignoreBytes(), 1, Long.MAX_VALUE);
-    static final Setting<Integer> THRESHOLD_LOWER =
-            ALL.number("active-defrag-threshold-lower", DefragConfig.DEFAULT.lowerPercent(), 0, 1000);
-    static final Setting<Integer> THRESHOLD_UPPER =
-            ALL.number("active-defrag-threshold-upper", DefragConfig.DEFAULT.upperPercent(), 0, 1000);
-    static final Setting<Integer> CYCLE_MIN =
+    static final Setting<Integer> ACTIVE_DEFRAG_THRESHOLD_LOWER =
+            ALL.number("active-defrag-threshold-lower", DefragConfig.DEFAULT.lowerThresholdPercent(), 0, 1000);
+    static final Setting<Integer> ACTIVE_DEFRAG_THRESHOLD_UPPER =
+            ALL.number("active-defrag-threshold-upper", DefragConfig.DEFAULT.upperThresholdPercent(), 0, 1000);
+    static final Setting<Integer> ACTIVE_DEFRAG_CYCLE_MIN =
             ALL.number("active-defrag-cycle-min", DefragConfig.DEFAULT.cycleMinPercent(), 1, 99);
-    static final Setting<Integer> CYCLE_MAX =
+    static final Setting<Integer> ACTIVE_DEFRAG_CYCLE_MAX =
             ALL.number("active-defrag-cycle-max", DefragConfig.DEFAULT.cycleMaxPercent(), 1, 99);
 
     private record Values(
@@ -51,22 +52,22 @@ public final class KeyspaceDirectives {
                     config.get(IMPORT_MODE),
                     new DefragConfig(
                             config.get(ACTIVEDEFRAG),
-                            config.get(IGNORE_BYTES),
-                            config.get(THRESHOLD_LOWER),
-                            config.get(THRESHOLD_UPPER),
-                            config.get(CYCLE_MIN),
-                            config.get(CYCLE_MAX)),
+                            config.get(ACTIVE_DEFRAG_IGNORE_BYTES),
+                            config.get(ACTIVE_DEFRAG_THRESHOLD_LOWER),
+                            config.get(ACTIVE_DEFRAG_THRESHOLD_UPPER),
+                            config.get(ACTIVE_DEFRAG_CYCLE_MIN),
+                            config.get(ACTIVE_DEFRAG_CYCLE_MAX)),
                     EncodingConfig.of(config));
         }
 
-        void into(KeyspaceConfig keyspace) {
+        void applyTo(KeyspaceConfig keyspace) {
             keyspace.maxmemoryBytes(maxmemoryBytes)
-                    .policy(policy)
-                    .samples(samples)
-                    .tenacity(tenacity)
+                    .evictionPolicy(policy)
+                    .evictionSamples(samples)
+                    .evictionTenacity(tenacity)
                     .lfuLogFactor(lfuLogFactor)
                     .lfuDecayMinutes(lfuDecayMinutes)
-                    .importing(isImporting)
+                    .setImporting(isImporting)
                     .defrag(defrag)
                     .encodings(encodings);
         }
@@ -79,9 +80,9 @@ public final class KeyspaceDirectives {
     }
 
     /// The current settings, which change when the directives do.
-    public static KeyspaceConfig follow(Config config) {
+    public static KeyspaceConfig createLiveConfig(Config config) {
         var keyspace = new KeyspaceConfig(config.get(DATABASES));
-        config.follow(Values::of, values -> values.into(keyspace)).into(keyspace);
+        config.subscribe(Values::of, values -> values.applyTo(keyspace)).applyTo(keyspace);
         return keyspace;
     }
 }

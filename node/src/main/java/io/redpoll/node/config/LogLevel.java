@@ -11,7 +11,7 @@ public enum LogLevel {
     NOTHING;
 
     /// The lowest level that is logged.
-    public Level lowest() {
+    public Level lowestJavaLevel() {
         return switch (this) {
             case DEBUG -> Level.ALL;
             case VERBOSE -> Level.FINE;

@@ -10,14 +10,14 @@ package io.redpoll.node.config;
 public record MetricsConfig(int port, String bind, String user, String password, boolean isEncrypted) {
     static final Settings ALL = new Settings();
     static final Setting<Integer> METRICS_PORT =
-            ALL.number("metrics-port", 0, 0, 65_535).fixedOfOurs();
+            ALL.number("metrics-port", 0, 0, 65_535).immutableUnlessUnchanged();
     static final Setting<String> METRICS_BIND =
-            ALL.text("metrics-bind", "127.0.0.1").fixedOfOurs();
+            ALL.text("metrics-bind", "127.0.0.1").immutableUnlessUnchanged();
     static final Setting<String> METRICS_USER =
-            ALL.text("metrics-user", "metrics").fixedOfOurs();
+            ALL.text("metrics-user", "metrics").immutableUnlessUnchanged();
     static final Setting<String> METRICS_PASSWORD =
-            ALL.text("metrics-password", "").fixedOfOurs();
-    static final Setting<Boolean> METRICS_TLS = ALL.yesNo("metrics-tls", false).fixedOfOurs();
+            ALL.text("metrics-password", "").immutableUnlessUnchanged();
+    static final Setting<Boolean> METRICS_TLS = ALL.yesNo("metrics-tls", false).immutableUnlessUnchanged();
 
     /// The settings as they are now.
     public static MetricsConfig of(Config config) {

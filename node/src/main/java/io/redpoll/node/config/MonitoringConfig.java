@@ -5,7 +5,7 @@ import java.util.List;
 
 /// Settings of the slow log, the logs of large commands, and latency monitoring.
 ///
-/// @param slowMicroseconds `slowlog-log-slower-than`: commands that take longer are logged; 0 logs all, −1 none
+/// @param slowThresholdUs `slowlog-log-slower-than`: commands that take longer are logged; 0 logs all, −1 none
 /// @param slowEntriesMax `slowlog-max-len`
 /// @param largeRequestBytes `commandlog-request-larger-than`: the same kind of threshold, for the size of the request
 /// @param largeRequestEntriesMax `commandlog-large-request-max-len`
@@ -13,9 +13,9 @@ import java.util.List;
 /// @param largeReplyEntriesMax `commandlog-large-reply-max-len`
 /// @param latencyThresholdMs `latency-monitor-threshold`: events that take at least this long are recorded; 0 for none
 /// @param tracksLatency `latency-tracking`: whether the time of each command is put into a histogram
-/// @param percentiles `latency-tracking-info-percentiles`: the percentiles that INFO shows
+/// @param latencyPercentiles `latency-tracking-info-percentiles`: the percentiles that INFO shows
 public record MonitoringConfig(
-        long slowMicroseconds,
+        long slowThresholdUs,
         long slowEntriesMax,
         long largeRequestBytes,
         long largeRequestEntriesMax,
@@ -23,13 +23,13 @@ public record MonitoringConfig(
         long largeReplyEntriesMax,
         long latencyThresholdMs,
         boolean tracksLatency,
-        List<Double> percentiles) {
+        List<Double> latencyPercentiles) {
     static final Settings ALL = new Settings();
     static final Setting<Long> SLOWLOG_LOG_SLOWER_THAN = ALL.longNumber(
                     "slowlog-log-slower-than", 10_000, -1, Long.MAX_VALUE)
-            .formerly("commandlog-execution-slower-than");
+            .withAliases("commandlog-execution-slower-than");
     static final Setting<Long> SLOWLOG_MAX_LEN =
-            ALL.longNumber("slowlog-max-len", 128, 0, Long.MAX_VALUE).formerly("commandlog-slow-execution-max-len");
+            ALL.longNumber("slowlog-max-len", 128, 0, Long.MAX_VALUE).withAliases("commandlog-slow-execution-max-len");
     static final Setting<Long> COMMANDLOG_REQUEST_LARGER_THAN =
             ALL.longNumber("commandlog-request-larger-than", 1 << 20, -1, Long.MAX_VALUE);
     static final Setting<Long> COMMANDLOG_LARGE_REQUEST_MAX_LEN =
@@ -45,7 +45,7 @@ public record MonitoringConfig(
             ALL.add("latency-tracking-info-percentiles", new Percentiles(), List.of(50.0, 99.0, 99.9));
 
     public MonitoringConfig {
-        percentiles = List.copyOf(percentiles);
+        latencyPercentiles = List.copyOf(latencyPercentiles);
     }
 
     /// The settings as they are now.
@@ -74,13 +74,13 @@ public record MonitoringConfig(
             var found = new ArrayList<Double>();
             for (var word : words) {
                 if (!word.isEmpty()) {
-                    found.add(percentile(word));
+                    found.add(parsePercentile(word));
                 }
             }
             return List.copyOf(found);
         }
 
-        private static double percentile(String word) throws ConfigException {
+        private static double parsePercentile(String word) throws ConfigException {
             double value;
             try {
                 value = Double.parseDouble(word);
@@ -95,7 +95,7 @@ public record MonitoringConfig(
 
         /// Prints whole numbers without `.0`, as Redis does.
         @Override
-        public String print(List<Double> value) {
+        public String format(List<Double> value) {
             var text = new StringBuilder();
             for (double percentile : value) {
                 text.append(text.isEmpty() ? "" : " ");
@@ -109,7 +109,7 @@ public record MonitoringConfig(
         }
 
         @Override
-        public boolean takesWords() {
+        public boolean takesMultipleWords() {
             return true;
         }
     }

@@ -13,7 +13,7 @@ public final class NodeDirectives {
 
     /// A configuration in which every directive has its default.
     public static Config defaults() {
-        return Config.defaults(areas());
+        return Config.defaults(settingGroups());
     }
 
     /// Reads `[file] [--name value …]`.
@@ -25,32 +25,32 @@ public final class NodeDirectives {
 
     /// Reads `[file] [-] [--name value …]` and the environment.
     ///
-    /// @param input the configuration text to read if one of the arguments is `-`
+    /// @param stdinText the configuration text to read if one of the arguments is `-`
     /// @param environment the environment variables, some of which set directives: see [ConfigEnvironment]
     /// @throws ConfigFileException with the report for the operator
-    public static Config read(List<String> commandLine, String input, Map<String, String> environment)
+    public static Config read(List<String> commandLine, String stdinText, Map<String, String> environment)
             throws ConfigFileException {
-        var sources = ConfigSources.of(commandLine, input, environment);
-        var config = read(sources.lines());
-        config.readsNextStartBy(fileText -> read(sources.linesWith(fileText)));
+        var sources = ConfigSources.of(commandLine, stdinText, environment);
+        var config = read(sources.readLines());
+        config.setNextStartReader(fileText -> read(sources.linesWithMainFile(fileText)));
         return config;
     }
 
-    private static Config read(ConfigLines all) throws ConfigFileException {
+    private static Config read(ConfigLines allLines) throws ConfigFileException {
         // Only the last `dir` counts: a file copied from another server may name a directory that does not exist here,
         // and --dir overrides it.
-        var lines = all.lastOnly(JournalDirectives.DIR.name());
-        var config = Config.of(lines, areas());
+        var lines = allLines.withOnlyLastLineOf(JournalDirectives.DIR.name());
+        var config = Config.of(lines, settingGroups());
         try {
-            check(config);
+            checkCombinations(config);
         } catch (ConfigException e) {
             var setting = Objects.requireNonNull(config.find(e.directive()));
-            throw last(lines, setting.names().keySet()).wrong(e.reason());
+            throw lastLineNamed(lines, setting.namesWithAliases().keySet()).invalidLineError(e.reason());
         }
         return config;
     }
 
-    static Settings[] areas() {
+    static Settings[] settingGroups() {
         return new Settings[] {
             ProcessConfig.ALL,
             ServerConfig.ALL,
@@ -77,14 +77,14 @@ public final class NodeDirectives {
     }
 
     /// Checks rules that concern more than one directive. A node that breaks them does not start.
-    private static void check(Config config) throws ConfigException {
+    private static void checkCombinations(Config config) throws ConfigException {
         if (config.get(ClusterConfig.CLUSTER_ENABLED)
                 && config.get(ReplicationConfig.REPLICAOF).isPresent()) {
             throw new ConfigException("replicaof", "replicaof directive not allowed in cluster mode");
         }
-        StrictConfig.of(config).check();
+        StrictConfig.of(config).checkCombinations();
         int port = config.get(ServerConfig.PORT);
-        if (config.get(ClusterConfig.CLUSTER_ENABLED) && port == 0 && !TlsDirectives.isBetweenServers(config)) {
+        if (config.get(ClusterConfig.CLUSTER_ENABLED) && port == 0 && !TlsDirectives.isUsedBetweenServers(config)) {
             throw new ConfigException("port", "a node of a cluster needs port or tls-cluster yes");
         }
         requireDistinctPorts(config);
@@ -105,7 +105,7 @@ public final class NodeDirectives {
         }
     }
 
-    static ConfigLines.Line last(ConfigLines lines, Set<String> names) {
+    static ConfigLines.Line lastLineNamed(ConfigLines lines, Set<String> names) {
         return lines.lines().reversed().stream()
                 .filter(line -> names.contains(line.name()))
                 .findFirst()

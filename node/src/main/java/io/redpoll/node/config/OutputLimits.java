@@ -16,75 +16,76 @@ public record OutputLimits(Limit normal, Limit replica, Limit pubsub) {
     /// @param softBytes the connection is closed if its unsent output exceeds this for `softSeconds`
     public record Limit(long hardBytes, long softBytes, int softSeconds) {
         /// Returns this limit, with the hard limit capped at the memory that the process has for buffers.
-        Limit within(ProcessMemoryLimit memory) {
+        Limit cappedBy(ProcessMemoryLimit memory) {
             long most = memory.bufferBytes();
             boolean fits = most == 0 || (hardBytes > 0 && hardBytes <= most);
             return fits ? this : new Limit(most, softBytes, softSeconds);
         }
 
-        private String words() {
+        private String toConfigText() {
             return hardBytes + " " + softBytes + " " + softSeconds;
         }
     }
 
-    static SettingType<OutputLimits> type() {
+    static SettingType<OutputLimits> settingType() {
         return new SettingType<>() {
             @Override
             public OutputLimits parse(List<String> words) throws ConfigException {
-                return DEFAULT.with(words);
+                return DEFAULT.withParsedLimits(words);
             }
 
             @Override
-            public OutputLimits add(OutputLimits before, List<String> words, boolean isFirst) throws ConfigException {
-                return before.with(words);
+            public OutputLimits applyLine(OutputLimits before, List<String> words, boolean isFirst)
+                    throws ConfigException {
+                return before.withParsedLimits(words);
             }
 
             @Override
-            public OutputLimits change(OutputLimits before, List<String> words) throws ConfigException {
-                return before.with(words);
+            public OutputLimits applyConfigSet(OutputLimits before, List<String> words) throws ConfigException {
+                return before.withParsedLimits(words);
             }
 
             @Override
-            public String print(OutputLimits value) {
+            public String format(OutputLimits value) {
                 // As in Redis, which still says slave here.
-                return "normal " + value.normal.words() + " slave " + value.replica.words() + " pubsub "
-                        + value.pubsub.words();
+                return "normal " + value.normal.toConfigText() + " slave " + value.replica.toConfigText() + " pubsub "
+                        + value.pubsub.toConfigText();
             }
 
             @Override
-            public boolean takesWords() {
+            public boolean takesMultipleWords() {
                 return true;
             }
 
             @Override
-            public List<String> lines(OutputLimits value) {
+            public List<String> configLines(OutputLimits value) {
                 var lines = new ArrayList<String>();
-                addLine("normal", value.normal, DEFAULT.normal, lines);
-                addLine("replica", value.replica, DEFAULT.replica, lines);
-                addLine("pubsub", value.pubsub, DEFAULT.pubsub, lines);
+                addLineIfNotDefault("normal", value.normal, DEFAULT.normal, lines);
+                addLineIfNotDefault("replica", value.replica, DEFAULT.replica, lines);
+                addLineIfNotDefault("pubsub", value.pubsub, DEFAULT.pubsub, lines);
                 return lines;
             }
         };
     }
 
-    private static void addLine(String kind, Limit limit, Limit initial, List<String> into) {
-        if (!limit.equals(initial)) {
-            into.add(kind + " " + limit.words());
+    private static void addLineIfNotDefault(String clientClass, Limit limit, Limit defaultLimit, List<String> into) {
+        if (!limit.equals(defaultLimit)) {
+            into.add(clientClass + " " + limit.toConfigText());
         }
     }
 
-    private OutputLimits with(List<String> words) throws ConfigException {
+    private OutputLimits withParsedLimits(List<String> words) throws ConfigException {
         if (words.isEmpty() || words.size() % 4 != 0) {
             throw new ConfigException("Wrong number of arguments in buffer limit configuration.");
         }
         var changed = this;
         for (int i = 0; i < words.size(); i += 4) {
-            changed = changed.with(words.get(i), limit(words.subList(i + 1, i + 4)));
+            changed = changed.withLimit(words.get(i), parseLimit(words.subList(i + 1, i + 4)));
         }
         return changed;
     }
 
-    private static Limit limit(List<String> words) throws ConfigException {
+    private static Limit parseLimit(List<String> words) throws ConfigException {
         try {
             int seconds = Integer.parseInt(words.get(2));
             if (seconds >= 0) {
@@ -97,8 +98,8 @@ public record OutputLimits(Limit normal, Limit replica, Limit pubsub) {
         throw new ConfigException("Error in hard, soft or soft_seconds setting in buffer limit configuration.");
     }
 
-    private OutputLimits with(String kind, Limit limit) throws ConfigException {
-        return switch (Ascii.toLowerCase(kind)) {
+    private OutputLimits withLimit(String clientClass, Limit limit) throws ConfigException {
+        return switch (Ascii.toLowerCase(clientClass)) {
             case "normal" -> new OutputLimits(limit, replica, pubsub);
             case "replica", "slave" -> new OutputLimits(normal, limit, pubsub);
             case "pubsub" -> new OutputLimits(normal, replica, limit);

@@ -16,7 +16,7 @@ public record ProcessMemoryLimit(long bytes) {
     private static final long HEAP_BYTES_MAX = 448 * MIB;
 
     /// The memory for classes, compiled code and threads.
-    private static final long PROGRAM_BYTES = 100 * MIB;
+    private static final long JVM_OVERHEAD_BYTES = 100 * MIB;
 
     /// The JVM grows by about this much while it compiles code. It may do so after the data has filled the process.
     private static final long WARM_UP_BYTES = 16 * MIB;
@@ -52,32 +52,32 @@ public record ProcessMemoryLimit(long bytes) {
     /// The limit of the process. Without a container, it is twice `maxmemory` and 1 GiB, or 0 without `maxmemory`.
     ///
     /// @param dataBytes replaces `maxmemory` if it is larger, as on a replica or after `maxmemory` was lowered
-    public long bytesFor(long maxmemoryBytes, long dataBytes) {
+    public long effectiveLimitBytes(long maxmemoryBytes, long dataBytes) {
         return bytes > 0 || maxmemoryBytes == 0 || maxmemoryBytes > MAXMEMORY_BYTES_MAX
                 ? bytes
                 : 2 * Math.max(maxmemoryBytes, dataBytes) + DERIVED_BYTES_MIN;
     }
 
     /// The default of `maxmemory`; 0 if there is no limit.
-    public long maxmemoryBytes() {
+    public long defaultMaxmemoryBytes() {
         long heap = Math.min(HEAP_BYTES_MAX, bytes / 4);
-        long left = bytes - heap - PROGRAM_BYTES - bufferBytes();
+        long left = bytes - heap - JVM_OVERHEAD_BYTES - bufferBytes();
         return Math.max(left, bytes * DATA_PERCENT_MIN / 100);
     }
 
-    /// The most memory that data may use between commands, whatever `maxmemory` says: half of [#lendableBytes()] more
-    /// than its default.
+    /// The most memory that data may use between commands, whatever `maxmemory` says: half of
+    /// [#borrowableBufferBytes()] more than its default.
     public long dataBytesMax() {
-        return bytes == 0 ? Long.MAX_VALUE : maxmemoryBytes() + lendableBytes() / 2;
+        return bytes == 0 ? Long.MAX_VALUE : defaultMaxmemoryBytes() + borrowableBufferBytes() / 2;
     }
 
     /// Like [#dataBytesMax()], in the middle of a command. A replica with the same limit has room for that much.
     public long dataBytesMaxWithinCommand() {
-        return bytes == 0 ? Long.MAX_VALUE : dataBytesMax() + lendableBytes() / 4;
+        return bytes == 0 ? Long.MAX_VALUE : dataBytesMax() + borrowableBufferBytes() / 4;
     }
 
     /// The part of the memory for buffers from which the data may borrow.
-    private long lendableBytes() {
+    private long borrowableBufferBytes() {
         return Math.max(bufferBytes() / 2, bufferBytes() - WARM_UP_BYTES);
     }
 
@@ -89,31 +89,32 @@ public record ProcessMemoryLimit(long bytes) {
     /// The limit for one kind of buffer.
     ///
     /// @param bytesMax the limit to use if there is enough memory
-    /// @param parts how many such buffers must fit into the memory for buffers
-    public long bufferBytes(long bytesMax, int parts) {
-        return bytes == 0 ? bytesMax : Math.min(bytesMax, bufferBytes() / parts);
+    /// @param bufferCount how many such buffers must fit into the memory for buffers
+    public long singleBufferBytesMax(long bytesMax, int bufferCount) {
+        return bytes == 0 ? bytesMax : Math.min(bytesMax, bufferBytes() / bufferCount);
     }
 
     /// A warning for the operator if the process is full before `maxmemory` is reached, or if the limit
     /// leaves next to nothing for data.
     ///
     /// @param maxmemoryBytes as configured; 0 if there is none
-    public Optional<String> warning(long maxmemoryBytes) {
+    public Optional<String> configurationWarning(long maxmemoryBytes) {
         if (bytes == 0) {
             return Optional.empty();
         }
-        if (maxmemoryBytes > 0 && maxmemoryBytes <= maxmemoryBytes()) {
+        if (maxmemoryBytes > 0 && maxmemoryBytes <= defaultMaxmemoryBytes()) {
             return bytes >= RECOMMENDED_BYTES_MIN
                     ? Optional.empty()
                     : Optional.of(
                             "Of the %d MiB that this process may use, only %d MiB are left for data. Raise its memory limit to at least %d MiB"
-                                    .formatted(bytes / MIB, maxmemoryBytes() / MIB, RECOMMENDED_BYTES_MIN / MIB));
+                                    .formatted(
+                                            bytes / MIB, defaultMaxmemoryBytes() / MIB, RECOMMENDED_BYTES_MIN / MIB));
         }
         return Optional.of(
                 "maxmemory is %s, but of the %d MiB that this process may use, %d MiB are left for data: it may evict keys or refuse writes from there on. Lower maxmemory, or raise the limit"
                         .formatted(
                                 maxmemoryBytes == 0 ? "0 (no limit)" : maxmemoryBytes / MIB + " MiB",
                                 bytes / MIB,
-                                maxmemoryBytes() / MIB));
+                                defaultMaxmemoryBytes() / MIB));
     }
 }

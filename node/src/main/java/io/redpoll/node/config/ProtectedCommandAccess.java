@@ -10,7 +10,7 @@ public enum ProtectedCommandAccess {
     /// Whether a client is served.
     ///
     /// @param isLocal whether the client came over loopback or a Unix socket
-    public boolean serve(boolean isLocal) {
+    public boolean allowsClient(boolean isLocal) {
         return this == YES || (this == LOCAL && isLocal);
     }
 }

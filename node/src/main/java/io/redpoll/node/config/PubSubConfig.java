@@ -7,7 +7,7 @@ package io.redpoll.node.config;
 public record PubSubConfig(EventClasses events, long trackedKeysMax) {
     static final Settings ALL = new Settings();
     static final Setting<EventClasses> NOTIFY_KEYSPACE_EVENTS =
-            ALL.add("notify-keyspace-events", EventClasses.type(), EventClasses.NONE);
+            ALL.add("notify-keyspace-events", EventClasses.settingType(), EventClasses.NONE);
     static final Setting<Long> TRACKING_TABLE_MAX_KEYS =
             ALL.longNumber("tracking-table-max-keys", 1_000_000, 0, Long.MAX_VALUE);
 

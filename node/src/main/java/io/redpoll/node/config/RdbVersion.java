@@ -35,29 +35,29 @@ public enum RdbVersion {
         VALKEY
     }
 
-    private final String value;
+    private final String configValue;
     private final String magic;
     private final int number;
-    private final FieldTimes fieldTimes;
+    private final FieldTimes fieldExpiryFormat;
 
-    RdbVersion(String value, String magic, int number, FieldTimes fieldTimes) {
-        this.value = value;
+    RdbVersion(String configValue, String magic, int number, FieldTimes fieldExpiryFormat) {
+        this.configValue = configValue;
         this.magic = magic;
         this.number = number;
-        this.fieldTimes = fieldTimes;
+        this.fieldExpiryFormat = fieldExpiryFormat;
     }
 
-    static SettingType<RdbVersion> type() {
+    static SettingType<RdbVersion> settingType() {
         return SettingType.of(
                 word -> Arrays.stream(values())
-                        .filter(version -> version.value.equalsIgnoreCase(word))
+                        .filter(version -> version.configValue.equalsIgnoreCase(word))
                         .findFirst()
-                        .orElseThrow(() -> SettingType.notOneOf(names())),
-                version -> version.value);
+                        .orElseThrow(() -> SettingType.invalidChoiceError(configValues())),
+                version -> version.configValue);
     }
 
-    private static List<String> names() {
-        return Arrays.stream(values()).map(version -> version.value).toList();
+    private static List<String> configValues() {
+        return Arrays.stream(values()).map(version -> version.configValue).toList();
     }
 
     /// The word at the beginning of a file.
@@ -70,17 +70,17 @@ public enum RdbVersion {
         return number;
     }
 
-    public FieldTimes fieldTimes() {
-        return fieldTimes;
+    public FieldTimes fieldExpiryFormat() {
+        return fieldExpiryFormat;
     }
 
     /// Whether streams contain the ids of idempotent producers, as of Redis 8.6.
-    public boolean knowsProducers() {
+    public boolean storesProducerIds() {
         return this == AUTO || this == REDIS_8_6;
     }
 
     /// Whether streams store when each consumer was last active, as of Redis 7.2.
-    public boolean knowsActivity() {
+    public boolean storesConsumerActiveTime() {
         return number > REDIS_7_0.number;
     }
 }

@@ -3,8 +3,8 @@ package io.redpoll.node.config;
 /// Settings for measuring the load of slots, and for balancing it.
 ///
 /// @param mode `cluster-auto-rebalance`: our own directive
-/// @param isCostShown `cluster-slot-stats-enabled`: whether CLUSTER SLOT-STATS shows what commands cost
-public record RebalanceConfig(Mode mode, boolean isCostShown) {
+/// @param isSlotStatsEnabled `cluster-slot-stats-enabled`: whether CLUSTER SLOT-STATS shows what commands cost
+public record RebalanceConfig(Mode mode, boolean isSlotStatsEnabled) {
     /// What sentinels do if some shards have much more load than others.
     public enum Mode {
         OFF,
@@ -26,7 +26,7 @@ public record RebalanceConfig(Mode mode, boolean isCostShown) {
     }
 
     /// Whether the cost of commands is counted for each slot.
-    public boolean needsCost() {
-        return isCostShown || mode != Mode.OFF;
+    public boolean needsSlotCosts() {
+        return isSlotStatsEnabled || mode != Mode.OFF;
     }
 }

@@ -32,24 +32,25 @@ public record RenamedCommands(Map<String, String> newNames) {
         }
 
         @Override
-        public RenamedCommands add(RenamedCommands before, List<String> words, boolean isFirst) throws ConfigException {
+        public RenamedCommands applyLine(RenamedCommands before, List<String> words, boolean isFirst)
+                throws ConfigException {
             var all = new LinkedHashMap<>(before.newNames);
             all.putAll(parse(words).newNames);
             return new RenamedCommands(all);
         }
 
         @Override
-        public String print(RenamedCommands value) {
-            return String.join(" ", lines(value));
+        public String format(RenamedCommands value) {
+            return String.join(" ", configLines(value));
         }
 
         @Override
-        public boolean takesWords() {
+        public boolean takesMultipleWords() {
             return true;
         }
 
         @Override
-        public List<String> lines(RenamedCommands value) {
+        public List<String> configLines(RenamedCommands value) {
             var lines = new ArrayList<String>();
             value.newNames.forEach((name, newName) ->
                     lines.add(ConfigWords.quoteIfNeeded(name) + " " + ConfigWords.quoteIfNeeded(newName)));

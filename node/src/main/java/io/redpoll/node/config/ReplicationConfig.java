@@ -14,13 +14,14 @@ import java.util.function.Supplier;
 /// @param validityFactor `cluster-replica-validity-factor`: for how many timeouts the link may have been down if the
 ///     replica is to replace its master; 0 for no limit
 /// @param servesStaleData `replica-serve-stale-data`: whether a replica answers while it has no link to its master
-/// @param onDataLoss `replica-on-master-data-loss`, our own directive
+/// @param onMasterDataLoss `replica-on-master-data-loss`, our own directive
 /// @param isAnnounced `replica-announced`: whether sentinels tell clients about this replica
 /// @param announceHost `replica-announce-ip`: empty to use the address of the connection
 /// @param announcePort `replica-announce-port`: 0 to use the node's own port
 /// @param timeoutSeconds `repl-timeout`: a link without data for this long counts as broken
 /// @param pingPeriodSeconds `repl-ping-replica-period`
-/// @param replicasToWrite `min-replicas-to-write`: with fewer good replicas, writes are refused; 0 disables the rule
+/// @param replicasToWriteMin `min-replicas-to-write`: with fewer good replicas, writes are refused; 0 disables the
+///     rule
 /// @param lagSecondsMax `min-replicas-max-lag`: a replica counts as good if it has acknowledged within this time
 /// @param backlogBytes `repl-backlog-size`: how much of the stream is kept for Redis replicas that reconnect
 /// @param backlogTtlSeconds `repl-backlog-ttl`: how long the backlog is kept with no replica connected; 0 means forever
@@ -33,13 +34,13 @@ public record ReplicationConfig(
         int priority,
         int validityFactor,
         boolean servesStaleData,
-        OnDataLoss onDataLoss,
+        OnDataLoss onMasterDataLoss,
         boolean isAnnounced,
         String announceHost,
         int announcePort,
         int timeoutSeconds,
         int pingPeriodSeconds,
-        int replicasToWrite,
+        int replicasToWriteMin,
         int lagSecondsMax,
         long backlogBytes,
         int backlogTtlSeconds,
@@ -54,27 +55,27 @@ public record ReplicationConfig(
 
     static final Settings ALL = new Settings();
     static final Setting<Optional<HostAndPort>> REPLICAOF =
-            ALL.hostAndPort("replicaof").formerly("slaveof").fixed();
-    static final Setting<String> MASTERUSER = ALL.text("masteruser", "").formerly("primaryuser");
-    static final Setting<String> MASTERAUTH = ALL.text("masterauth", "").formerly("primaryauth");
+            ALL.hostAndPort("replicaof").withAliases("slaveof").immutable();
+    static final Setting<String> MASTERUSER = ALL.text("masteruser", "").withAliases("primaryuser");
+    static final Setting<String> MASTERAUTH = ALL.text("masterauth", "").withAliases("primaryauth");
     static final Setting<Integer> REPLICA_PRIORITY =
-            ALL.number("replica-priority", 100, 0, Integer.MAX_VALUE).formerly("slave-priority");
+            ALL.number("replica-priority", 100, 0, Integer.MAX_VALUE).withAliases("slave-priority");
     static final Setting<Boolean> REPLICA_SERVE_STALE_DATA =
-            ALL.yesNo("replica-serve-stale-data", true).formerly("slave-serve-stale-data");
+            ALL.yesNo("replica-serve-stale-data", true).withAliases("slave-serve-stale-data");
     static final Setting<OnDataLoss> REPLICA_ON_MASTER_DATA_LOSS =
             ALL.choice("replica-on-master-data-loss", OnDataLoss.class, OnDataLoss.FOLLOW);
     static final Setting<Boolean> REPLICA_ANNOUNCED = ALL.yesNo("replica-announced", true);
     static final Setting<String> REPLICA_ANNOUNCE_IP =
-            ALL.text("replica-announce-ip", "").formerly("slave-announce-ip");
+            ALL.text("replica-announce-ip", "").withAliases("slave-announce-ip");
     static final Setting<Integer> REPLICA_ANNOUNCE_PORT =
-            ALL.number("replica-announce-port", 0, 0, 65_535).formerly("slave-announce-port");
+            ALL.number("replica-announce-port", 0, 0, 65_535).withAliases("slave-announce-port");
     static final Setting<Integer> REPL_TIMEOUT = ALL.number("repl-timeout", 60, 1, Integer.MAX_VALUE);
     static final Setting<Integer> REPL_PING_REPLICA_PERIOD =
-            ALL.number("repl-ping-replica-period", 10, 1, Integer.MAX_VALUE).formerly("repl-ping-slave-period");
+            ALL.number("repl-ping-replica-period", 10, 1, Integer.MAX_VALUE).withAliases("repl-ping-slave-period");
     static final Setting<Integer> MIN_REPLICAS_TO_WRITE =
-            ALL.number("min-replicas-to-write", 0, 0, Integer.MAX_VALUE).formerly("min-slaves-to-write");
+            ALL.number("min-replicas-to-write", 0, 0, Integer.MAX_VALUE).withAliases("min-slaves-to-write");
     static final Setting<Integer> MIN_REPLICAS_MAX_LAG =
-            ALL.number("min-replicas-max-lag", 10, 0, Integer.MAX_VALUE).formerly("min-slaves-max-lag");
+            ALL.number("min-replicas-max-lag", 10, 0, Integer.MAX_VALUE).withAliases("min-slaves-max-lag");
 
     static final Setting<Integer> REPL_BACKLOG_TTL = ALL.number("repl-backlog-ttl", 3600, 0, Integer.MAX_VALUE);
 
@@ -84,7 +85,7 @@ public record ReplicationConfig(
                 config.get(REPLICAOF),
                 config.get(MASTERUSER),
                 config.get(MASTERAUTH),
-                priority(config),
+                effectivePriority(config),
                 config.get(ClusterConfig.CLUSTER_REPLICA_VALIDITY_FACTOR),
                 config.get(REPLICA_SERVE_STALE_DATA),
                 config.get(REPLICA_ON_MASTER_DATA_LOSS),
@@ -97,10 +98,10 @@ public record ReplicationConfig(
                 config.get(MIN_REPLICAS_MAX_LAG),
                 config.get(JournalDirectives.REPL_BACKLOG_SIZE),
                 config.get(REPL_BACKLOG_TTL),
-                config.get(ServerConfig.CLIENT_OUTPUT_BUFFER_LIMIT).replica().within(ProcessMemoryLimit.ofProcess()));
+                config.get(ServerConfig.CLIENT_OUTPUT_BUFFER_LIMIT).replica().cappedBy(ProcessMemoryLimit.ofProcess()));
     }
 
-    private static int priority(Config config) {
+    private static int effectivePriority(Config config) {
         boolean isExcluded =
                 config.get(ClusterConfig.CLUSTER_ENABLED) && config.get(ClusterConfig.CLUSTER_REPLICA_NO_FAILOVER);
         return isExcluded ? 0 : config.get(REPLICA_PRIORITY);
@@ -109,9 +110,9 @@ public record ReplicationConfig(
     /// Stores the present master, for CONFIG GET and CONFIG REWRITE. May wait for a rewrite, and thus for the disk.
     ///
     /// @param master asked after that wait
-    public static void note(Config config, Supplier<Optional<HostAndPort>> master) {
+    public static void recordMaster(Config config, Supplier<Optional<HostAndPort>> master) {
         synchronized (config) {
-            config.note(REPLICAOF, master.get());
+            config.setWithoutNotifying(REPLICAOF, master.get());
         }
     }
 

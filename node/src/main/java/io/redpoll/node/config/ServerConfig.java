@@ -8,21 +8,22 @@ import java.util.List;
 ///
 /// @param port `port`: the port for RESP; 0 disables it
 /// @param tlsPort `tls-port`: the port for RESP over TLS; 0 disables it
-/// @param mainPort the RESP port that other servers use: the TLS port if it is the only one, or if servers connect with
-///     TLS
+/// @param peerPort the RESP port that other servers use: the TLS port if it is the only one, or if servers connect
+///     with TLS
 /// @param bind `bind`: the addresses to listen on; a leading hyphen makes an address optional, and `*` means all
-/// @param protectedMode `protected-mode`: without a password and without `bind`, only loopback is served
+/// @param isProtectedMode `protected-mode`: without a password and without `bind`, only loopback is served
 /// @param ioThreads `io-threads`: the number of event loops; by default the number of cores minus one, because the
 ///     kernel's network code, the journal and replication need CPU time as well
 /// @param busyPollUs `busy-poll-microseconds`; 0 disables polling
 /// @param tcpBacklog `tcp-backlog`
 /// @param tcpKeepaliveSeconds `tcp-keepalive`; 0 disables it
-/// @param timeoutSeconds `timeout`: a connection is closed after being idle for this long; 0 means never
+/// @param idleTimeoutSeconds `timeout`: a connection is closed after being idle for this long; 0 means never
 /// @param clientsMax `maxclients`
 /// @param bulkBytesMax `proto-max-bulk-len`: at most [Slice#VALUE_BYTES_MAX], which is 1 GiB
-/// @param queryBytesMax `client-query-buffer-limit`
+/// @param queryBufferBytesMax `client-query-buffer-limit`
 /// @param outputLimits `client-output-buffer-limit`
-/// @param clientMemory `maxmemory-clients`: above this limit, the clients that use the most memory are disconnected
+/// @param clientMemoryLimit `maxmemory-clients`: above this limit, the clients that use the most memory are
+///     disconnected
 /// @param unixSocket `unixsocket`: the path of a Unix socket to listen on as well; empty for none
 /// @param unixSocketMode `unixsocketperm`: the socket's permissions; 0 for the system default
 /// @param unixSocketGroup `unixsocketgroup`: the group that owns the socket; empty for the group of the process
@@ -30,38 +31,38 @@ import java.util.List;
 public record ServerConfig(
         int port,
         int tlsPort,
-        int mainPort,
+        int peerPort,
 
         List<String> bind,
-        boolean protectedMode,
+        boolean isProtectedMode,
         int ioThreads,
         int busyPollUs,
         int tcpBacklog,
         int tcpKeepaliveSeconds,
-        int timeoutSeconds,
+        int idleTimeoutSeconds,
         int clientsMax,
         long bulkBytesMax,
-        long queryBytesMax,
+        long queryBufferBytesMax,
         OutputLimits outputLimits,
-        ClientMemory clientMemory,
+        ClientMemory clientMemoryLimit,
         String unixSocket,
         int unixSocketMode,
         String unixSocketGroup) {
     private static final int PORT_MAX = 65_535;
 
-    private static final List<String> EVERYWHERE = List.of("*", "-::*");
+    private static final List<String> ALL_ADDRESSES = List.of("*", "-::*");
 
     static final Settings ALL = new Settings();
     static final Setting<Dialect> DIALECT =
-            ALL.choice("dialect", Dialect.class, Dialect.COMMON).fixedOfOurs();
+            ALL.choice("dialect", Dialect.class, Dialect.COMMON).immutableUnlessUnchanged();
     static final Setting<Integer> PORT = ALL.number("port", 6379, 0, PORT_MAX);
-    static final Setting<List<String>> BIND = ALL.words("bind", EVERYWHERE.toArray(new String[0]));
+    static final Setting<List<String>> BIND = ALL.words("bind", ALL_ADDRESSES.toArray(new String[0]));
     static final Setting<Boolean> PROTECTED_MODE = ALL.yesNo("protected-mode", true);
     static final Setting<Integer> IO_THREADS = ALL.number("io-threads", Math.clamp(Cores.USABLE - 1, 1, 128), 1, 128)
-            .fixed();
+            .immutable();
     static final Setting<Integer> BUSY_POLL = ALL.number("busy-poll-microseconds", 20, 0, 1000);
     static final Setting<Integer> TCP_BACKLOG =
-            ALL.number("tcp-backlog", 511, 0, Integer.MAX_VALUE).fixed();
+            ALL.number("tcp-backlog", 511, 0, Integer.MAX_VALUE).immutable();
     static final Setting<Integer> TCP_KEEPALIVE = ALL.number("tcp-keepalive", 300, 0, Integer.MAX_VALUE);
     static final Setting<Integer> TIMEOUT = ALL.number("timeout", 0, 0, Integer.MAX_VALUE);
     static final Setting<Long> MAXCLIENTS = ALL.longNumber("maxclients", 10_000, 1, 0xffff_ffffL);
@@ -70,27 +71,27 @@ public record ServerConfig(
     static final Setting<Long> CLIENT_QUERY_BUFFER_LIMIT =
             ALL.memory("client-query-buffer-limit", 1L << 30, 1L << 20, Long.MAX_VALUE);
     static final Setting<OutputLimits> CLIENT_OUTPUT_BUFFER_LIMIT =
-            ALL.add("client-output-buffer-limit", OutputLimits.type(), OutputLimits.DEFAULT);
+            ALL.add("client-output-buffer-limit", OutputLimits.settingType(), OutputLimits.DEFAULT);
     static final Setting<ClientMemory> MAXMEMORY_CLIENTS =
-            ALL.add("maxmemory-clients", ClientMemory.type(), ClientMemory.UNLIMITED);
-    static final Setting<String> UNIXSOCKET = ALL.text("unixsocket", "").fixed();
+            ALL.add("maxmemory-clients", ClientMemory.settingType(), ClientMemory.UNLIMITED);
+    static final Setting<String> UNIXSOCKET = ALL.text("unixsocket", "").immutable();
     static final Setting<Integer> UNIXSOCKETPERM =
-            ALL.add("unixsocketperm", permissions(), 0).fixed();
+            ALL.add("unixsocketperm", permissionsType(), 0).immutable();
     static final Setting<String> UNIXSOCKETGROUP =
-            ALL.text("unixsocketgroup", "").fixed();
+            ALL.text("unixsocketgroup", "").immutable();
 
     public ServerConfig {
         bind = List.copyOf(bind);
     }
 
     /// Whether `bind` has its default: every address.
-    public boolean bindsByDefault() {
-        return bind.equals(EVERYWHERE);
+    public boolean hasDefaultBind() {
+        return bind.equals(ALL_ADDRESSES);
     }
 
     /// Lowers `maxclients` to the number of clients that the process can handle.
-    public static ServerConfig reduceClients(Config config, int clientsMax) {
-        config.note(MAXCLIENTS, (long) clientsMax);
+    public static ServerConfig lowerMaxclients(Config config, int clientsMax) {
+        config.setWithoutNotifying(MAXCLIENTS, (long) clientsMax);
         return of(config);
     }
 
@@ -99,7 +100,7 @@ public record ServerConfig(
         return new ServerConfig(
                 config.get(PORT),
                 config.get(TlsDirectives.TLS_PORT),
-                mainPort(config),
+                peerPort(config),
                 config.get(BIND),
                 config.get(PROTECTED_MODE),
                 config.get(IO_THREADS),
@@ -112,7 +113,7 @@ public record ServerConfig(
                 config.get(CLIENT_QUERY_BUFFER_LIMIT),
                 config.get(CLIENT_OUTPUT_BUFFER_LIMIT),
                 config.get(MAXMEMORY_CLIENTS),
-                ProcessConfig.belowDirectory(config, config.get(UNIXSOCKET)),
+                ProcessConfig.resolveAgainstDir(config, config.get(UNIXSOCKET)),
                 config.get(UNIXSOCKETPERM),
                 config.get(UNIXSOCKETGROUP));
     }
@@ -122,13 +123,13 @@ public record ServerConfig(
         return config.get(DIALECT);
     }
 
-    static int mainPort(Config config) {
+    static int peerPort(Config config) {
         int port = config.get(PORT);
         int tlsPort = config.get(TlsDirectives.TLS_PORT);
-        return port == 0 || (tlsPort != 0 && TlsDirectives.isBetweenServers(config)) ? tlsPort : port;
+        return port == 0 || (tlsPort != 0 && TlsDirectives.isUsedBetweenServers(config)) ? tlsPort : port;
     }
 
-    private static SettingType<Integer> permissions() {
+    private static SettingType<Integer> permissionsType() {
         return SettingType.of(
                 word -> {
                     try {

@@ -14,62 +14,62 @@ import org.jspecify.annotations.Nullable;
 public final class Setting<T> {
     private final String name;
     private final SettingType<T> type;
-    private final T initial;
-    private final Map<String, Slice> names = new TreeMap<>();
-    private boolean isFixed;
-    private BiPredicate<T, String> isGuarded = (_, _) -> false;
-    private String guardRefusal = "can't set protected config";
-    private boolean isRepeatable;
+    private final T defaultValue;
+    private final Map<String, Slice> namesWithAliases = new TreeMap<>();
+    private boolean isImmutable;
+    private BiPredicate<T, String> isProtectedChange = (_, _) -> false;
+    private String protectionError = "can't set protected config";
+    private boolean acceptsCurrentValue;
     private boolean isWithoutEffect;
     private boolean isHidden;
     private boolean isOnlyInFile;
     private boolean isRewritten = true;
-    private @Nullable String unsupported;
+    private @Nullable String unsupportedReason;
 
-    Setting(String name, SettingType<T> type, T initial) {
+    Setting(String name, SettingType<T> type, T defaultValue) {
         this.name = name;
         this.type = type;
-        this.initial = initial;
-        names.put(name, Slice.of(name));
+        this.defaultValue = defaultValue;
+        namesWithAliases.put(name, Slice.of(name));
     }
 
     // The following methods complete a declaration.
 
     /// Makes the directive immutable while the process runs.
-    Setting<T> fixed() {
-        isFixed = true;
+    Setting<T> immutable() {
+        isImmutable = true;
         return this;
     }
 
     /// Makes a directive that only Redpoll has immutable, but lets CONFIG SET repeat its current value. Some tools
     /// send back everything that CONFIG GET returned. They would fail otherwise, because they do not know our
     /// directives.
-    Setting<T> fixedOfOurs() {
-        isFixed = true;
-        isRepeatable = true;
+    Setting<T> immutableUnlessUnchanged() {
+        isImmutable = true;
+        acceptsCurrentValue = true;
         return this;
     }
 
     /// Lets the directive change at run time only if `enable-protected-configs` allows it.
-    Setting<T> guarded() {
-        isGuarded = (_, _) -> true;
+    Setting<T> protectedConfig() {
+        isProtectedChange = (_, _) -> true;
         return this;
     }
 
-    /// Like [#guarded()], except for the present value and for values that match.
+    /// Like [#protectedConfig()], except for the present value and for values that match.
     ///
     /// @param refusal the error for other values
-    Setting<T> guardedUnless(Pattern harmless, String refusal) {
-        isGuarded = (present, value) ->
-                !value.equals(print(present)) && !harmless.matcher(value).matches();
-        guardRefusal = refusal;
+    Setting<T> protectedUnless(Pattern harmless, String refusal) {
+        isProtectedChange = (present, value) ->
+                !value.equals(format(present)) && !harmless.matcher(value).matches();
+        protectionError = refusal;
         return this;
     }
 
     /// Adds a name from an older version of Redis, or from Valkey, that works as well.
-    Setting<T> formerly(String... old) {
-        for (var former : old) {
-            names.put(former, Slice.of(former));
+    Setting<T> withAliases(String... aliases) {
+        for (var former : aliases) {
+            namesWithAliases.put(former, Slice.of(former));
         }
         return this;
     }
@@ -95,12 +95,12 @@ public final class Setting<T> {
     /// Makes CONFIG REWRITE leave its lines as they are, because their order matters.
     Setting<T> notRewritten() {
         isRewritten = false;
-        return fixed();
+        return immutable();
     }
 
     /// Accepts only the default, because it would be unsafe to ignore another value.
     Setting<T> unsupported(String reason) {
-        unsupported = reason;
+        unsupportedReason = reason;
         return this;
     }
 
@@ -112,13 +112,13 @@ public final class Setting<T> {
     }
 
     /// Its default.
-    public T initial() {
-        return initial;
+    public T defaultValue() {
+        return defaultValue;
     }
 
     /// Whether it cannot change while the process runs.
-    public boolean isFixed() {
-        return isFixed;
+    public boolean isImmutable() {
+        return isImmutable;
     }
 
     /// Whether it has no effect here.
@@ -128,7 +128,7 @@ public final class Setting<T> {
 
     /// Whether it accepts nothing but its default.
     boolean isUnsupported() {
-        return unsupported != null;
+        return unsupportedReason != null;
     }
 
     @Override
@@ -137,8 +137,8 @@ public final class Setting<T> {
     }
 
     /// Whether CONFIG SET may change it to this value.
-    boolean takes(T value, String text) {
-        return !isFixed || (isRepeatable && print(value).equals(text));
+    boolean isSettableTo(T currentValue, String newText) {
+        return !isImmutable || (acceptsCurrentValue && format(currentValue).equals(newText));
     }
 
     boolean isHidden() {
@@ -155,52 +155,52 @@ public final class Setting<T> {
 
     /// Why CONFIG SET needs `enable-protected-configs` for this value; null if it does not.
     @Nullable
-    String guardRefusal(T present, String value) {
-        return isGuarded.test(present, value) ? guardRefusal : null;
+    String protectionError(T present, String value) {
+        return isProtectedChange.test(present, value) ? protectionError : null;
     }
 
     /// All names of the directive, each mapped to the same name as bytes.
-    Map<String, Slice> names() {
-        return names;
+    Map<String, Slice> namesWithAliases() {
+        return namesWithAliases;
     }
 
     /// Returns the value that results from applying one line of a configuration file to the previous value.
-    T afterLine(T before, List<String> words, boolean isFirst) throws ConfigException {
-        if (words.isEmpty() || (!type.takesWords() && words.size() != 1)) {
+    T valueAfterLine(T before, List<String> words, boolean isFirst) throws ConfigException {
+        if (words.isEmpty() || (!type.takesMultipleWords() && words.size() != 1)) {
             throw new ConfigException("wrong number of arguments");
         }
         // As in Redis, a single quoted word may contain all arguments: --replicaof "127.0.0.1 6379" (config.c,
         // MULTI_ARG_CONFIG).
-        boolean inOne = type.takesWords() && words.size() == 1;
+        boolean inOne = type.takesMultipleWords() && words.size() == 1;
         var each = inOne ? List.of(words.getFirst().split(" ", -1)) : words;
-        return allowed(type.add(before, each, isFirst));
+        return requireSupported(type.applyLine(before, each, isFirst));
     }
 
     /// Returns the value that results from applying CONFIG SET to the previous value.
-    T afterSet(T before, String value) throws ConfigException {
-        var words = type.takesWords() ? List.of(value.split(" ", -1)) : List.of(value);
-        return allowed(type.change(before, words));
+    T valueAfterConfigSet(T before, String value) throws ConfigException {
+        var words = type.takesMultipleWords() ? List.of(value.split(" ", -1)) : List.of(value);
+        return requireSupported(type.applyConfigSet(before, words));
     }
 
-    private T allowed(T value) throws ConfigException {
-        if (unsupported != null && !value.equals(initial)) {
-            throw new ConfigException(unsupported);
+    private T requireSupported(T value) throws ConfigException {
+        if (unsupportedReason != null && !value.equals(defaultValue)) {
+            throw new ConfigException(unsupportedReason);
         }
         return value;
     }
 
-    String print(T value) {
-        return type.print(value);
+    String format(T value) {
+        return type.format(value);
     }
 
     /// The lines that set the value in a configuration file.
-    List<String> lines(T value) {
-        return type.lines(value).stream()
+    List<String> configLines(T value) {
+        return type.configLines(value).stream()
                 .map(arguments -> name + " " + arguments)
                 .toList();
     }
 
-    static String folded(String name) {
+    static String normalizeName(String name) {
         return Ascii.toLowerCase(name);
     }
 }

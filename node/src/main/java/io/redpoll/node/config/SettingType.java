@@ -10,33 +10,33 @@ import java.util.stream.Collectors;
 interface SettingType<T> {
     /// Reads a value.
     ///
-    /// @param words exactly one, unless [#takesWords()]
+    /// @param words exactly one, unless [#takesMultipleWords()]
     T parse(List<String> words) throws ConfigException;
 
     /// The value as CONFIG GET shows it.
-    String print(T value);
+    String format(T value);
 
     /// Whether a line may have several words after the name; otherwise it has exactly one.
-    default boolean takesWords() {
+    default boolean takesMultipleWords() {
         return false;
     }
 
     /// Returns the value that results from applying one more line of the same directive.
     ///
     /// @param isFirst whether no line has set the directive yet, so that `before` is the default
-    default T add(T before, List<String> words, boolean isFirst) throws ConfigException {
+    default T applyLine(T before, List<String> words, boolean isFirst) throws ConfigException {
         return parse(words);
     }
 
     /// Returns the value that results from applying CONFIG SET to the previous value.
-    default T change(T before, List<String> words) throws ConfigException {
+    default T applyConfigSet(T before, List<String> words) throws ConfigException {
         return parse(words);
     }
 
     /// The text after the directive's name in a configuration file, one entry for each line that the value needs.
-    default List<String> lines(T value) {
-        var text = print(value);
-        var words = takesWords() ? List.of(text.split(" ", -1)) : List.of(text);
+    default List<String> configLines(T value) {
+        var text = format(value);
+        var words = takesMultipleWords() ? List.of(text.split(" ", -1)) : List.of(text);
         return List.of(words.stream().map(ConfigWords::quoteIfNeeded).collect(Collectors.joining(" ")));
     }
 
@@ -49,7 +49,7 @@ interface SettingType<T> {
             }
 
             @Override
-            public String print(T value) {
+            public String format(T value) {
                 return printer.print(value);
             }
         };
@@ -77,12 +77,12 @@ interface SettingType<T> {
                 value -> value ? "yes" : "no");
     }
 
-    static SettingType<Long> number(long min, long max) {
-        return of(word -> inRange(wholeNumber(word), min, max), value -> Long.toString(value));
+    static SettingType<Long> longNumber(long min, long max) {
+        return of(word -> requireInRange(parseWholeNumber(word), min, max), value -> Long.toString(value));
     }
 
-    static SettingType<Integer> smallNumber(int min, int max) {
-        return of(word -> (int) inRange(wholeNumber(word), min, max), value -> Integer.toString(value));
+    static SettingType<Integer> intNumber(int min, int max) {
+        return of(word -> (int) requireInRange(parseWholeNumber(word), min, max), value -> Integer.toString(value));
     }
 
     /// A number of bytes, with a unit or without: `k` is 1000 and `kb` 1024.
@@ -90,17 +90,17 @@ interface SettingType<T> {
         return new SettingType<>() {
             @Override
             public Long parse(List<String> words) throws ConfigException {
-                return inRange(Memory.parse(words.getFirst()), min, max);
+                return requireInRange(Memory.parse(words.getFirst()), min, max);
             }
 
             @Override
-            public String print(Long value) {
+            public String format(Long value) {
                 return Long.toString(value);
             }
 
             @Override
-            public List<String> lines(Long value) {
-                return List.of(Memory.shortest(value));
+            public List<String> configLines(Long value) {
+                return List.of(Memory.formatWithUnit(value));
             }
         };
     }
@@ -118,12 +118,12 @@ interface SettingType<T> {
             }
 
             @Override
-            public String print(List<String> value) {
+            public String format(List<String> value) {
                 return String.join(" ", value);
             }
 
             @Override
-            public boolean takesWords() {
+            public boolean takesMultipleWords() {
                 return true;
             }
         };
@@ -135,14 +135,15 @@ interface SettingType<T> {
         return of(
                 word -> {
                     for (var constant : constants) {
-                        if (spelled(constant).equalsIgnoreCase(word)) {
+                        if (configNameOf(constant).equalsIgnoreCase(word)) {
                             return constant;
                         }
                     }
-                    throw notOneOf(
-                            Arrays.stream(constants).map(SettingType::spelled).toList());
+                    throw invalidChoiceError(Arrays.stream(constants)
+                            .map(SettingType::configNameOf)
+                            .toList());
                 },
-                SettingType::spelled);
+                SettingType::configNameOf);
     }
 
     /// One of several words.
@@ -154,28 +155,28 @@ interface SettingType<T> {
                             return choice;
                         }
                     }
-                    throw notOneOf(List.of(choices));
+                    throw invalidChoiceError(List.of(choices));
                 },
                 value -> value);
     }
 
-    private static String spelled(Enum<?> constant) {
+    private static String configNameOf(Enum<?> constant) {
         return Ascii.toLowerCase(constant.name()).replace('_', '-');
     }
 
-    static ConfigException notOneOf(List<String> choices) {
+    static ConfigException invalidChoiceError(List<String> choices) {
         return new ConfigException(
                 choices.stream().collect(Collectors.joining(", ", "argument(s) must be one of the following: ", "")));
     }
 
-    private static long inRange(long value, long min, long max) throws ConfigException {
+    private static long requireInRange(long value, long min, long max) throws ConfigException {
         if (value < min || value > max) {
             throw new ConfigException("argument must be between " + min + " and " + max + " inclusive");
         }
         return value;
     }
 
-    private static long wholeNumber(String word) throws ConfigException {
+    private static long parseWholeNumber(String word) throws ConfigException {
         try {
             // Refuses some forms that parseLong accepts: a plus sign, leading zeros, non-ASCII digits.
             long value = Long.parseLong(word);
@@ -191,7 +192,7 @@ interface SettingType<T> {
     /// Numbers of bytes with units.
     final class Memory {
         private static final String[] UNITS = {"b", "k", "kb", "m", "mb", "g", "gb"};
-        private static final long[] BYTES = {1, 1000, 1 << 10, 1_000_000, 1 << 20, 1_000_000_000, 1 << 30};
+        private static final long[] BYTES_PER_UNIT = {1, 1000, 1 << 10, 1_000_000, 1 << 20, 1_000_000_000, 1 << 30};
 
         private Memory() {}
 
@@ -208,7 +209,7 @@ interface SettingType<T> {
                 }
                 for (int i = 0; i < UNITS.length; i++) {
                     if (UNITS[i].equals(unit)) {
-                        return Math.multiplyExact(number, BYTES[i]);
+                        return Math.multiplyExact(number, BYTES_PER_UNIT[i]);
                     }
                 }
             } catch (NumberFormatException | ArithmeticException e) {
@@ -218,10 +219,10 @@ interface SettingType<T> {
         }
 
         /// Formats a number of bytes with the largest unit that needs no fraction.
-        static String shortest(long bytes) {
+        static String formatWithUnit(long bytes) {
             for (int i = UNITS.length - 1; i > 0; i -= 2) {
-                if (bytes != 0 && bytes % BYTES[i] == 0) {
-                    return bytes / BYTES[i] + UNITS[i];
+                if (bytes != 0 && bytes % BYTES_PER_UNIT[i] == 0) {
+                    return bytes / BYTES_PER_UNIT[i] + UNITS[i];
                 }
             }
             return Long.toString(bytes);

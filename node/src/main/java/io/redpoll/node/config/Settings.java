@@ -13,82 +13,82 @@ import java.util.Optional;
 ///
 /// Complete once the class that declares them is initialized; read by [Config].
 public final class Settings {
-    private final List<Setting<?>> declared = new ArrayList<>();
-    private final List<String> skipped = new ArrayList<>();
+    private final List<Setting<?>> declaredSettings = new ArrayList<>();
+    private final List<String> ignoredNames = new ArrayList<>();
 
     /// All directives, in the order of declaration.
-    public List<Setting<?>> declared() {
-        return List.copyOf(declared);
+    public List<Setting<?>> declaredSettings() {
+        return List.copyOf(declaredSettings);
     }
 
     /// Accepts these directives in configuration files, with any value and without effect. CONFIG does not know them.
     ///
     /// @param names the names of the directives; a trailing `*` matches any suffix
-    void skip(String... names) {
-        Collections.addAll(skipped, names);
+    void ignoreInFiles(String... names) {
+        Collections.addAll(ignoredNames, names);
     }
 
-    /// Whether a directive is [skipped][#skip(String...)].
-    boolean skips(String name) {
-        return skipped.stream()
+    /// Whether a directive is [skipped][#ignoreInFiles(String...)].
+    boolean isIgnoredInFiles(String name) {
+        return ignoredNames.stream()
                 .anyMatch(known -> known.endsWith("*")
                         ? name.startsWith(known.substring(0, known.length() - 1))
                         : name.equals(known));
     }
 
     /// `yes` or `no`.
-    public Setting<Boolean> yesNo(String name, boolean initial) {
-        return add(name, SettingType.yesNo(), initial);
+    public Setting<Boolean> yesNo(String name, boolean defaultValue) {
+        return add(name, SettingType.yesNo(), defaultValue);
     }
 
     /// A whole number.
-    public Setting<Integer> number(String name, int initial, int min, int max) {
-        return add(name, SettingType.smallNumber(min, max), initial);
+    public Setting<Integer> number(String name, int defaultValue, int min, int max) {
+        return add(name, SettingType.intNumber(min, max), defaultValue);
     }
 
     /// A whole number of 64 bits.
-    public Setting<Long> longNumber(String name, long initial, long min, long max) {
-        return add(name, SettingType.number(min, max), initial);
+    public Setting<Long> longNumber(String name, long defaultValue, long min, long max) {
+        return add(name, SettingType.longNumber(min, max), defaultValue);
     }
 
     /// A number of bytes, with or without a unit.
-    public Setting<Long> memory(String name, long initial, long min, long max) {
-        return add(name, SettingType.memory(min, max), initial);
+    public Setting<Long> memory(String name, long defaultValue, long min, long max) {
+        return add(name, SettingType.memory(min, max), defaultValue);
     }
 
     /// Any text.
-    public Setting<String> text(String name, String initial) {
-        return add(name, SettingType.text(), initial);
+    public Setting<String> text(String name, String defaultValue) {
+        return add(name, SettingType.text(), defaultValue);
     }
 
     /// Several words.
-    public Setting<List<String>> words(String name, String... initial) {
-        return add(name, SettingType.words(), List.of(initial));
+    public Setting<List<String>> words(String name, String... defaultValue) {
+        return add(name, SettingType.words(), List.of(defaultValue));
     }
 
     /// One of an enum's constants.
-    public <E extends Enum<E>> Setting<E> choice(String name, Class<E> type, E initial) {
-        return add(name, SettingType.choice(type), initial);
+    public <E extends Enum<E>> Setting<E> choice(String name, Class<E> type, E defaultValue) {
+        return add(name, SettingType.choice(type), defaultValue);
     }
 
     /// One of several words.
-    public Setting<String> choice(String name, String initial, String... choices) {
-        return add(name, SettingType.choice(choices), initial);
+    public Setting<String> choice(String name, String defaultValue, String... choices) {
+        return add(name, SettingType.choice(choices), defaultValue);
     }
 
     /// A host and a port, or none.
     public Setting<Optional<HostAndPort>> hostAndPort(String name) {
-        return add(name, AddressValues.optional(), Optional.empty());
+        return add(name, AddressValues.optionalAddressType(), Optional.empty());
     }
 
     /// Several `host:port`.
     public Setting<List<HostAndPort>> hostsAndPorts(String name) {
-        return add(name, AddressValues.list(), List.of());
+        return add(name, AddressValues.addressListType(), List.of());
     }
 
-    <T> Setting<T> add(String name, SettingType<T> type, T initial) {
-        var setting = new Setting<>(name, type, initial);
-        declared.add(setting);
+    <T> Setting<T> add(String name, SettingType<T> type, T defaultValue) {
+        var setting = new Setting<>(name, type, defaultValue);
+        declaredSettings.add(setting);
         return setting;
     }
 }

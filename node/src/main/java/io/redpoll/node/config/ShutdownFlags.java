@@ -12,31 +12,31 @@ import java.util.List;
 public record ShutdownFlags(boolean save, boolean noSave, boolean now, boolean force) {
     static final ShutdownFlags DEFAULT = new ShutdownFlags(false, false, false, false);
 
-    private static final List<String> WORDS = List.of("default", "save", "nosave", "now", "force");
+    private static final List<String> FLAG_NAMES = List.of("default", "save", "nosave", "now", "force");
 
-    static SettingType<ShutdownFlags> type() {
+    static SettingType<ShutdownFlags> settingType() {
         return new SettingType<>() {
             @Override
             public ShutdownFlags parse(List<String> words) throws ConfigException {
-                return read(words);
+                return parseFlags(words);
             }
 
             @Override
-            public String print(ShutdownFlags value) {
+            public String format(ShutdownFlags value) {
                 return value.toString();
             }
 
             @Override
-            public boolean takesWords() {
+            public boolean takesMultipleWords() {
                 return true;
             }
         };
     }
 
-    private static ShutdownFlags read(List<String> words) throws ConfigException {
+    private static ShutdownFlags parseFlags(List<String> words) throws ConfigException {
         var found = words.stream().map(word -> Ascii.toLowerCase(word)).toList();
-        if (!WORDS.containsAll(found)) {
-            throw SettingType.notOneOf(WORDS);
+        if (!FLAG_NAMES.containsAll(found)) {
+            throw SettingType.invalidChoiceError(FLAG_NAMES);
         }
         if (found.contains("save") && found.contains("nosave")) {
             throw new ConfigException("argument(s) must not be both save and nosave");
@@ -49,14 +49,14 @@ public record ShutdownFlags(boolean save, boolean noSave, boolean now, boolean f
     @Override
     public String toString() {
         var words = new StringBuilder();
-        append(words, save, "save");
-        append(words, noSave, "nosave");
-        append(words, now, "now");
-        append(words, force, "force");
+        appendIfSet(words, save, "save");
+        appendIfSet(words, noSave, "nosave");
+        appendIfSet(words, now, "now");
+        appendIfSet(words, force, "force");
         return words.isEmpty() ? "default" : words.toString();
     }
 
-    private static void append(StringBuilder words, boolean isSet, String word) {
+    private static void appendIfSet(StringBuilder words, boolean isSet, String word) {
         if (isSet) {
             words.append(words.isEmpty() ? "" : " ").append(word);
         }

@@ -8,38 +8,38 @@ import java.util.List;
 ///
 /// @param directory `dir`
 /// @param fileName `dbfilename`
-/// @param points `save`: when a snapshot is made automatically
+/// @param savePoints `save`: when a snapshot is made automatically
 /// @param compresses `rdbcompression`
-/// @param checksums `rdbchecksum`: whether files end with a checksum, which is verified when a file is loaded
-/// @param beginsAppendOnlyFile `aof-use-rdb-preamble`: whether a rewritten append-only file begins with an RDB file
-/// @param version `rdb-version`: the format for other servers
+/// @param usesChecksums `rdbchecksum`: whether files end with a checksum, which is verified when a file is loaded
+/// @param usesRdbPreamble `aof-use-rdb-preamble`: whether a rewritten append-only file begins with an RDB file
+/// @param rdbVersion `rdb-version`: the format for other servers
 /// @param stopsWritesOnError `stop-writes-on-bgsave-error`: whether writes are refused if the last snapshot failed
 public record SnapshotConfig(
         Path directory,
         String fileName,
-        List<Point> points,
+        List<Point> savePoints,
         boolean compresses,
-        boolean checksums,
-        boolean beginsAppendOnlyFile,
-        RdbVersion version,
+        boolean usesChecksums,
+        boolean usesRdbPreamble,
+        RdbVersion rdbVersion,
         boolean stopsWritesOnError) {
     /// A snapshot is due after this many seconds and this many changes since the previous snapshot.
     public record Point(int seconds, int changes) {}
 
     static final Settings ALL = new Settings();
     static final Setting<String> DBFILENAME = ALL.add(
-                    "dbfilename", JournalDirectives.fileName("dbfilename"), "dump.rdb")
-            .guarded();
+                    "dbfilename", JournalDirectives.fileNameType("dbfilename"), "dump.rdb")
+            .protectedConfig();
     static final Setting<List<Point>> SAVE =
             ALL.add("save", new Points(), List.of(new Point(3600, 1), new Point(300, 100), new Point(60, 10_000)));
     static final Setting<Boolean> RDBCOMPRESSION = ALL.yesNo("rdbcompression", true);
-    static final Setting<Boolean> RDBCHECKSUM = ALL.yesNo("rdbchecksum", true).fixed();
+    static final Setting<Boolean> RDBCHECKSUM = ALL.yesNo("rdbchecksum", true).immutable();
     static final Setting<Boolean> AOF_USE_RDB_PREAMBLE = ALL.yesNo("aof-use-rdb-preamble", true);
-    static final Setting<RdbVersion> RDB_VERSION = ALL.add("rdb-version", RdbVersion.type(), RdbVersion.AUTO);
+    static final Setting<RdbVersion> RDB_VERSION = ALL.add("rdb-version", RdbVersion.settingType(), RdbVersion.AUTO);
     static final Setting<Boolean> STOP_WRITES_ON_BGSAVE_ERROR = ALL.yesNo("stop-writes-on-bgsave-error", true);
 
     public SnapshotConfig {
-        points = List.copyOf(points);
+        savePoints = List.copyOf(savePoints);
     }
 
     /// The settings as they are now.
@@ -70,43 +70,43 @@ public record SnapshotConfig(
                 return List.of();
             }
             if (words.size() % 2 != 0) {
-                throw invalid();
+                throw invalidSaveError();
             }
             var points = new ArrayList<Point>();
             for (int i = 0; i < words.size(); i += 2) {
-                points.add(new Point(number(words.get(i), 1), number(words.get(i + 1), 0)));
+                points.add(new Point(parseNumber(words.get(i), 1), parseNumber(words.get(i + 1), 0)));
             }
             return List.copyOf(points);
         }
 
-        private static int number(String word, int min) throws ConfigException {
+        private static int parseNumber(String word, int min) throws ConfigException {
             try {
                 int number = Integer.parseInt(word);
                 if (number >= min) {
                     return number;
                 }
             } catch (NumberFormatException e) {
-                throw invalid();
+                throw invalidSaveError();
             }
-            throw invalid();
+            throw invalidSaveError();
         }
 
-        private static ConfigException invalid() {
+        private static ConfigException invalidSaveError() {
             return new ConfigException("Invalid save parameters");
         }
 
         @Override
-        public String print(List<Point> value) {
-            return String.join(" ", lines(value, ""));
+        public String format(List<Point> value) {
+            return String.join(" ", formatPoints(value, ""));
         }
 
         @Override
-        public boolean takesWords() {
+        public boolean takesMultipleWords() {
             return true;
         }
 
         @Override
-        public List<Point> add(List<Point> before, List<String> words, boolean isFirst) throws ConfigException {
+        public List<Point> applyLine(List<Point> before, List<String> words, boolean isFirst) throws ConfigException {
             var more = parse(words);
             if (isFirst || more.isEmpty()) {
                 return more;
@@ -117,21 +117,21 @@ public record SnapshotConfig(
         }
 
         @Override
-        public List<Point> change(List<Point> before, List<String> words) throws ConfigException {
+        public List<Point> applyConfigSet(List<Point> before, List<String> words) throws ConfigException {
             if (words.size() > 2 * Math.max(POINTS_MAX, before.size())) {
-                throw invalid();
+                throw invalidSaveError();
             }
             return parse(words);
         }
 
         @Override
-        public List<String> lines(List<Point> value) {
-            return lines(value, "\"\"");
+        public List<String> configLines(List<Point> value) {
+            return formatPoints(value, "\"\"");
         }
 
-        private static List<String> lines(List<Point> value, String none) {
+        private static List<String> formatPoints(List<Point> value, String textIfEmpty) {
             if (value.isEmpty()) {
-                return List.of(none);
+                return List.of(textIfEmpty);
             }
             return value.stream()
                     .map(point -> point.seconds() + " " + point.changes())

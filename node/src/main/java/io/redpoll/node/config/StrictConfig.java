@@ -3,14 +3,19 @@ package io.redpoll.node.config;
 /// When a reply may be sent: `replication-mode` and the directives that refine `strict`.
 ///
 /// @param mode `replication-mode`
-/// @param replicas `strict-replicas`: how many replicas must have a write, besides the master, before it is
+/// @param requiredReplicas `strict-replicas`: how many replicas must have a write, besides the master, before it is
 ///     acknowledged
 /// @param durability `strict-durability`: whether these nodes must have the write on disk or only in memory
-/// @param reads `strict-reads`: how a master makes sure that no other master has replaced it
-/// @param hasFile `appendonly`
+/// @param readMode `strict-reads`: how a master makes sure that no other master has replaced it
+/// @param isAppendOnly `appendonly`
 /// @param isEvicting whether keys may be deleted when memory is short
 public record StrictConfig(
-        Mode mode, int replicas, Durability durability, Reads reads, boolean hasFile, boolean isEvicting) {
+        Mode mode,
+        int requiredReplicas,
+        Durability durability,
+        Reads readMode,
+        boolean isAppendOnly,
+        boolean isEvicting) {
     static final Settings ALL = new Settings();
     static final Setting<Mode> REPLICATION_MODE = ALL.choice("replication-mode", Mode.class, Mode.ASYNC);
     static final Setting<Integer> STRICT_REPLICAS = ALL.number("strict-replicas", 1, 1, 16);
@@ -61,20 +66,20 @@ public record StrictConfig(
     }
 
     /// Whether acknowledged writes are on disk, whatever `appendfsync` says.
-    public boolean needsDisk() {
+    public boolean requiresDiskDurability() {
         return isStrict() && durability == Durability.DISK;
     }
 
     /// Whether a node may lack acknowledged writes after a restart.
-    public boolean isInMemory() {
+    public boolean usesMemoryDurability() {
         return isStrict() && durability == Durability.MEMORY;
     }
 
     /// Refuses a combination that makes no sense.
     ///
     /// @throws ConfigException if other directives contradict strict replication
-    public void check() throws ConfigException {
-        if (needsDisk() && !hasFile) {
+    public void checkCombinations() throws ConfigException {
+        if (requiresDiskDurability() && !isAppendOnly) {
             throw new ConfigException(
                     "replication-mode", "replication-mode strict needs appendonly yes or strict-durability memory");
         }

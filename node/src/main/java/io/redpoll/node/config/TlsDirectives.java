@@ -24,18 +24,18 @@ public final class TlsDirectives {
 
     static final Settings ALL = new Settings();
     static final Setting<Integer> TLS_PORT = ALL.number("tls-port", 0, 0, 65_535);
-    static final Setting<String> TLS_CERT_FILE = pemFile("tls-cert-file");
-    static final Setting<String> TLS_KEY_FILE = pemFile("tls-key-file");
+    static final Setting<String> TLS_CERT_FILE = declarePemFile("tls-cert-file");
+    static final Setting<String> TLS_KEY_FILE = declarePemFile("tls-key-file");
     static final Setting<String> TLS_KEY_FILE_PASS = ALL.text("tls-key-file-pass", "");
-    static final Setting<String> TLS_CLIENT_CERT_FILE = pemFile("tls-client-cert-file");
-    static final Setting<String> TLS_CLIENT_KEY_FILE = pemFile("tls-client-key-file");
+    static final Setting<String> TLS_CLIENT_CERT_FILE = declarePemFile("tls-client-cert-file");
+    static final Setting<String> TLS_CLIENT_KEY_FILE = declarePemFile("tls-client-key-file");
     static final Setting<String> TLS_CLIENT_KEY_FILE_PASS = ALL.text("tls-client-key-file-pass", "");
-    static final Setting<String> TLS_CA_CERT_FILE = pemFile("tls-ca-cert-file");
-    static final Setting<String> TLS_CA_CERT_DIR = ALL.add("tls-ca-cert-dir", path(), "");
+    static final Setting<String> TLS_CA_CERT_FILE = declarePemFile("tls-ca-cert-file");
+    static final Setting<String> TLS_CA_CERT_DIR = ALL.add("tls-ca-cert-dir", pathType(), "");
     static final Setting<Clients> TLS_AUTH_CLIENTS = ALL.choice("tls-auth-clients", Clients.class, Clients.YES);
     static final Setting<ClientName> TLS_AUTH_CLIENTS_USER =
             ALL.choice("tls-auth-clients-user", ClientName.class, ClientName.OFF);
-    static final Setting<String> TLS_PROTOCOLS = ALL.add("tls-protocols", versions(), "");
+    static final Setting<String> TLS_PROTOCOLS = ALL.add("tls-protocols", versionsType(), "");
     static final Setting<String> TLS_CIPHERS = ALL.text("tls-ciphers", "");
     static final Setting<String> TLS_CIPHERSUITES = ALL.text("tls-ciphersuites", "");
     static final Setting<Boolean> TLS_PREFER_SERVER_CIPHERS = ALL.yesNo("tls-prefer-server-ciphers", false);
@@ -46,9 +46,9 @@ public final class TlsDirectives {
             ALL.number("tls-session-cache-timeout", 300, 0, Integer.MAX_VALUE);
 
     static final Setting<Boolean> TLS_REPLICATION =
-            ALL.yesNo("tls-replication", false).fixed();
+            ALL.yesNo("tls-replication", false).immutable();
 
-    static final Setting<Boolean> TLS_CLUSTER = ALL.yesNo("tls-cluster", false).fixed();
+    static final Setting<Boolean> TLS_CLUSTER = ALL.yesNo("tls-cluster", false).immutable();
 
     /// Has no effect: ephemeral keys use elliptic curves, which need no Diffie-Hellman parameters.
     static final Setting<String> TLS_DH_PARAMS_FILE =
@@ -64,24 +64,24 @@ public final class TlsDirectives {
     private static TlsConfig of(Config config, Path directory) {
         return new TlsConfig(
                 config.get(TLS_PORT),
-                ProcessConfig.below(directory, config.get(TLS_CERT_FILE)),
-                ProcessConfig.below(directory, config.get(TLS_KEY_FILE)),
+                ProcessConfig.resolveAgainst(directory, config.get(TLS_CERT_FILE)),
+                ProcessConfig.resolveAgainst(directory, config.get(TLS_KEY_FILE)),
                 config.get(TLS_KEY_FILE_PASS),
-                ProcessConfig.below(directory, config.get(TLS_CLIENT_CERT_FILE)),
-                ProcessConfig.below(directory, config.get(TLS_CLIENT_KEY_FILE)),
+                ProcessConfig.resolveAgainst(directory, config.get(TLS_CLIENT_CERT_FILE)),
+                ProcessConfig.resolveAgainst(directory, config.get(TLS_CLIENT_KEY_FILE)),
                 config.get(TLS_CLIENT_KEY_FILE_PASS),
-                ProcessConfig.below(directory, config.get(TLS_CA_CERT_FILE)),
-                ProcessConfig.below(directory, config.get(TLS_CA_CERT_DIR)),
+                ProcessConfig.resolveAgainst(directory, config.get(TLS_CA_CERT_FILE)),
+                ProcessConfig.resolveAgainst(directory, config.get(TLS_CA_CERT_DIR)),
                 config.get(TLS_AUTH_CLIENTS),
                 config.get(TLS_AUTH_CLIENTS_USER),
-                versions(config.get(TLS_PROTOCOLS)),
+                parseVersions(config.get(TLS_PROTOCOLS)),
                 config.get(TLS_CIPHERS),
                 config.get(TLS_CIPHERSUITES),
                 config.get(TLS_PREFER_SERVER_CIPHERS),
                 config.get(TLS_SESSION_CACHING),
                 config.get(TLS_SESSION_CACHE_SIZE),
                 config.get(TLS_SESSION_CACHE_TIMEOUT),
-                isBetweenServers(config));
+                isUsedBetweenServers(config));
     }
 
     /// Reads these settings for a process that lacks a node's other directives, such as a sentinel.
@@ -90,14 +90,15 @@ public final class TlsDirectives {
     /// @param directory the value of `dir`
     /// @throws ConfigFileException at the first invalid line
     public static TlsConfig read(ConfigLines lines, Path directory) throws ConfigFileException {
-        var ours =
-                lines.lines().stream().filter(line -> isDirective(line.name())).toList();
+        var ours = lines.lines().stream()
+                .filter(line -> isTlsDirective(line.name()))
+                .toList();
         return of(Config.of(new ConfigLines(lines.file(), ours), ALL), directory);
     }
 
     /// Configures TLS, and again after each change of these directives.
-    public static void follow(Config config, TlsContext tls) throws ConfigException {
-        configure(tls, config.follow(TlsDirectives::of, next -> configure(tls, next)));
+    public static void configureAndSubscribe(Config config, TlsContext tls) throws ConfigException {
+        configure(tls, config.subscribe(TlsDirectives::of, next -> configure(tls, next)));
     }
 
     private static void configure(TlsContext tls, TlsConfig settings) throws ConfigException {
@@ -113,7 +114,7 @@ public final class TlsDirectives {
         try {
             tls.validate(of(next));
         } catch (TlsException e) {
-            throw ConfigRewrite.refusal(String.valueOf(e.getMessage()));
+            throw ConfigRewrite.wouldNotStartError(String.valueOf(e.getMessage()));
         }
     }
 
@@ -127,15 +128,15 @@ public final class TlsDirectives {
     }
 
     /// Whether a directive concerns TLS.
-    private static boolean isDirective(String name) {
+    private static boolean isTlsDirective(String name) {
         return name.startsWith("tls-");
     }
 
-    static boolean isBetweenServers(Config config) {
+    static boolean isUsedBetweenServers(Config config) {
         return config.get(TLS_REPLICATION) || config.get(TLS_CLUSTER);
     }
 
-    private static List<String> versions(String words) {
+    private static List<String> parseVersions(String words) {
         if (words.isBlank()) {
             return VERSIONS_BY_DEFAULT;
         }
@@ -147,13 +148,13 @@ public final class TlsDirectives {
 
     /// Clients and peers control the content of some files that this process writes, but not their names. A
     /// forged key in such a file could take any time and memory to parse.
-    private static Setting<String> pemFile(String name) {
+    private static Setting<String> declarePemFile(String name) {
         var refusal = "Unable to update TLS configuration. " + name
                 + " must end in .pem, .crt or .key, unless enable-protected-configs is on";
-        return ALL.add(name, path(), "").guardedUnless(PEM_PATH, refusal);
+        return ALL.add(name, pathType(), "").protectedUnless(PEM_PATH, refusal);
     }
 
-    private static SettingType<String> path() {
+    private static SettingType<String> pathType() {
         return SettingType.of(
                 word -> {
                     try {
@@ -166,7 +167,7 @@ public final class TlsDirectives {
                 word -> word);
     }
 
-    private static SettingType<String> versions() {
+    private static SettingType<String> versionsType() {
         return SettingType.of(
                 words -> {
                     for (var word : words.trim().split(" +", -1)) {

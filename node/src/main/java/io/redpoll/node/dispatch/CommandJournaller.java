@@ -188,7 +188,7 @@ final class CommandJournaller {
             return inGroup(() -> append(db, slot, commands, address, length));
         }
         if (!grouping) {
-            return journal.append(db, slot, commands > 1 ? Frame.TRANSACTION : 0, address, length);
+            return journal.append(db, slot, commands > 1 ? Frame.FLAG_TRANSACTION : 0, address, length);
         }
         if (groupCount > 0 && group.size() + (long) length > 3 * groupBytesMax) {
             // The command has journalled far more than its arguments. One buffer may not hold both parts.

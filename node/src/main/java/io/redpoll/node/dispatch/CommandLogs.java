@@ -49,7 +49,7 @@ public final class CommandLogs {
 
     public void configure(MonitoringConfig settings) {
         limits = Limits.of(settings);
-        latency.thresholdMs(settings.latencyThresholdMs());
+        latency.setThresholdMs(settings.latencyThresholdMs());
     }
 
     /// Writes an administrative command that has run to the audit log.
@@ -87,7 +87,7 @@ public final class CommandLogs {
 
         static Limits of(MonitoringConfig settings) {
             return new Limits(
-                    scaled(orNever(settings.slowMicroseconds()), 1000),
+                    scaled(orNever(settings.slowThresholdUs()), 1000),
                     orNever(settings.largeRequestBytes()),
                     orNever(settings.largeReplyBytes()),
                     settings.latencyThresholdMs() == 0

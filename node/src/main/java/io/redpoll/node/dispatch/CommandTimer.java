@@ -55,7 +55,7 @@ final class CommandTimer {
         int commands = table.all().size();
         this.isQuick = new boolean[commands];
         table.all().forEach(command -> isQuick[command.id()] = isQuick(command));
-        counters.ofCommands.size(commands);
+        counters.commandCounters.resize(commands);
     }
 
     /// Whether the command takes well under a microsecond regardless of the stored data, unless its request or reply is
@@ -71,7 +71,7 @@ final class CommandTimer {
         limits = logs.limits();
         sinceNs = System.nanoTime();
         hotKeySearch = logs.runningHotKeySearch(sinceNs);
-        slots = counters.ofSlots();
+        slots = counters.slotCounters();
     }
 
     /// Called before each command. A command that is not quick does not share a measurement with those before it.
@@ -102,7 +102,7 @@ final class CommandTimer {
             int slot = slotOf(command, call);
             pendingSlots[pendingCount] = slot;
             if (slot != Frame.NO_SLOT) {
-                slots.moved(slot, bytes, replyBytes);
+                slots.recordTraffic(slot, bytes, replyBytes);
             }
         }
         pending[pendingCount++] = id;
@@ -142,13 +142,13 @@ final class CommandTimer {
     /// Adds a command's cost to the search for hot keys. A script's cost is attributed to its declared keys.
     private void addToHotKeySearch(HotKeys search, Command command, Call call, long tookNs, long bytes) {
         if (depth == 0) {
-            search.ran(tookNs, bytes);
+            search.recordCommand(tookNs, bytes);
         }
         if (!command.hasKeys() || call.session().isOfScript()) {
             return;
         }
         command.findKeys(call, positions);
-        search.ran(tookNs, bytes, i -> call.at(positions.at(i)), positions.count());
+        search.recordKeyCommand(tookNs, bytes, i -> call.at(positions.at(i)), positions.count());
     }
 
     /// Shows a command to MONITOR clients now, so that it appears before the commands that it runs.
@@ -160,8 +160,8 @@ final class CommandTimer {
 
     /// Called when a blocked command has replied, on the event loop of its client.
     void unblocked(Command command) {
-        counters.enterEpoch();
-        counters.ofCommands.ran(command.id(), 0, false);
+        counters.clearIfReset();
+        counters.commandCounters.recordCall(command.id(), 0, false);
     }
 
     /// Records the latency of a command that was blocked or was moved to this thread, once it has been served. The call
@@ -171,8 +171,8 @@ final class CommandTimer {
     /// @param session the client's session, which differs from the session of the call
     /// @param tookNs how long it ran; as in Redis, the time for which it was blocked does not count
     void served(Command command, Call call, Session session, long tookNs) {
-        counters.enterEpoch();
-        counters.ofCommands.waited(command.id(), tookNs, limits.tracksLatency());
+        counters.clearIfReset();
+        counters.commandCounters.recordDurationOnly(command.id(), tookNs, limits.tracksLatency());
         if (tookNs >= limits.slowNs() && !command.has(Flag.SKIP_SLOWLOG)) {
             logs.add(logs.slow, call, session, tookNs / 1000, limits.slowMax());
         }
@@ -185,15 +185,15 @@ final class CommandTimer {
 
     /// Called when a blocked command ends with an error.
     void failed(Command command) {
-        counters.enterEpoch();
-        counters.ofCommands.failed(command.id());
+        counters.clearIfReset();
+        counters.commandCounters.countFailedCall(command.id());
     }
 
     /// Called when a command was refused before it ran.
     void refused(Command command) {
-        counters.enterEpoch();
+        counters.clearIfReset();
         if (command.id() >= 0) {
-            counters.ofCommands.rejected(command.id());
+            counters.commandCounters.countRejectedCall(command.id());
         }
     }
 
@@ -232,17 +232,18 @@ final class CommandTimer {
         long each = count == 1 ? took : took / count;
         boolean track =
                 limits.tracksLatency() && (last == null || !last.session().isWaiting());
-        counters.enterEpoch();
-        counters.commands += count;
+        counters.clearIfReset();
+        counters.commandsRun += count;
         boolean isBlocked = last != null && last.session().waiting() instanceof KeyWait;
         for (int i = 0; i < count; i++) {
             if (isBlocked) {
-                counters.ofCommands.waited(pending[i], each, false); // it counts as a call when the wait is over
+                counters.commandCounters.recordDurationOnly(
+                        pending[i], each, false); // it counts as a call when the wait is over
             } else {
-                counters.ofCommands.ran(pending[i], each, track);
+                counters.commandCounters.recordCall(pending[i], each, track);
             }
             if (slots != null && pendingSlots[i] != Frame.NO_SLOT) {
-                slots.ran(pendingSlots[i], each);
+                slots.recordDuration(pendingSlots[i], each);
             }
         }
         pendingCount = 0;
@@ -258,7 +259,7 @@ final class CommandTimer {
             return;
         }
         var command = call.command();
-        logs.latency.took(command.has(Flag.FAST) ? "fast-command" : "command", tookNs);
+        logs.latency.recordIfSlow(command.has(Flag.FAST) ? "fast-command" : "command", tookNs);
         if (tookNs >= limits.slowNs() && !command.has(Flag.SKIP_SLOWLOG)) {
             logs.add(logs.slow, call, call.session(), tookNs / 1000, limits.slowMax());
         }

@@ -16,13 +16,13 @@ public final class Dispatchers implements AutoCloseable {
     /// Creates a dispatcher for an event loop, or for another thread that lives as long as the node.
     public Dispatcher create() {
         return new Dispatcher(
-                dependencies, workers, this::create, dependencies.counters().forLoop());
+                dependencies, workers, this::create, dependencies.counters().newLoopCounters());
     }
 
     /// Creates a dispatcher whose commands do not count as load of their slots, because no client has sent them.
     Dispatcher createInternal() {
-        var counters = dependencies.counters().forLoop();
-        counters.skipSlots();
+        var counters = dependencies.counters().newLoopCounters();
+        counters.disableSlotCounters();
         return new Dispatcher(dependencies, workers, this::create, counters);
     }
 

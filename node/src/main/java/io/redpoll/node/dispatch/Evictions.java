@@ -41,7 +41,7 @@ public final class Evictions {
             }
             long beganNs = System.nanoTime();
             boolean enough = eviction.getAsBoolean();
-            latency.took("eviction-cycle", System.nanoTime() - beganNs);
+            latency.recordIfSlow("eviction-cycle", System.nanoTime() - beganNs);
             return enough;
         } finally {
             evicting.readLock().unlock();

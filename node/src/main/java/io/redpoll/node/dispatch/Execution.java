@@ -208,9 +208,9 @@ final class Execution implements KeyChangeListener {
             session.dependencies().sawData(state.masterPeriod());
         }
         if (command.isRead) {
-            counters.enterEpoch();
-            counters.hits += access.hits();
-            counters.misses += access.misses();
+            counters.clearIfReset();
+            counters.keyspaceHits += access.hits();
+            counters.keyspaceMisses += access.misses();
             if (session.remembersReads() && command.group() != Group.SCRIPTING) {
                 invalidator.remember(call, session);
             }

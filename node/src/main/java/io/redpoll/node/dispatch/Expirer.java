@@ -156,7 +156,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
                 keyspace.expireCycle(access, clock.nowMs(), this::mayRemove);
                 long tookNs = time.nowNs() - beganNs;
                 counters.expiringNs.add(tookNs);
-                latency.took("expire-cycle", tookNs);
+                latency.recordIfSlow("expire-cycle", tookNs);
                 trim(access);
                 notifier.invalidator().endBatch();
                 return keyspace.isBehind(access) || isBehind();

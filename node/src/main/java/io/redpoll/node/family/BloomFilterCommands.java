@@ -159,7 +159,7 @@ public final class BloomFilterCommands implements Family {
             }
         }
         if (isCreated || !isNew.isEmpty()) {
-            values.setRoot(call.at(1), filter.root());
+            values.setRoot(call.at(1), filter.rootAddress());
             values.changed(call.at(1), Event.UNPUBLISHED);
         }
         return new Additions(accepted, isNew, refusal);
@@ -173,7 +173,7 @@ public final class BloomFilterCommands implements Family {
                 .filter(i -> !filter.mayContain(call.at(i)))
                 .count();
         var layout = filter.layout();
-        requireMemory(call, expectGrowth(call, layout, newItems).bytes(), layout.bytes());
+        requireMemory(call, expectGrowth(call, layout, newItems).bitArrayBytes(), layout.bitArrayBytes());
     }
 
     /// Declares the work of adding items, and returns the layout afterwards.
@@ -185,7 +185,7 @@ public final class BloomFilterCommands implements Family {
         call.expect(STEPS_TO_COPY_A_SUB_FILTER
                 * added
                 * (added + layout.subFilters().size()));
-        var grown = layout.grownFor(items);
+        var grown = layout.withRoomFor(items);
         call.expect(items * grown.probesMax() / PROBES_IN_A_STEP);
         return grown;
     }
@@ -212,10 +212,10 @@ public final class BloomFilterCommands implements Family {
 
     /// @param items how many the command will add
     private static BloomFilter create(Call call, BloomLayout layout, int items) {
-        requireMemory(call, expectGrowth(call, layout, items).bytes(), 0);
+        requireMemory(call, expectGrowth(call, layout, items).bitArrayBytes(), 0);
         var values = call.data().moduleValues();
         var filter = BloomFilter.create(values.cache(), layout);
-        values.create(call.at(1), TYPE, filter.root());
+        values.create(call.at(1), TYPE, filter.rootAddress());
         return filter;
     }
 
@@ -302,7 +302,7 @@ public final class BloomFilterCommands implements Family {
     /// Replies with the number of items that were new; 0 if there is no key.
     void bfCard(Call call) {
         var filter = read(call);
-        call.reply().integer(filter == null ? 0 : filter.layout().items());
+        call.reply().integer(filter == null ? 0 : filter.layout().itemCount());
     }
 
     final Command bfInfo = reads("bf.info key [CAPACITY|SIZE|FILTERS|ITEMS|EXPANSION]", FAST)
@@ -350,9 +350,9 @@ public final class BloomFilterCommands implements Family {
         long count = layout.subFilters().size();
         return List.of(
                 new Property("CAPACITY", "Capacity", layout.capacity()),
-                new Property("SIZE", "Size", FILTER_BYTES + SUB_FILTER_BYTES * count + layout.bytes()),
+                new Property("SIZE", "Size", FILTER_BYTES + SUB_FILTER_BYTES * count + layout.bitArrayBytes()),
                 new Property("FILTERS", "Number of filters", count),
-                new Property("ITEMS", "Number of items inserted", layout.items()),
+                new Property("ITEMS", "Number of items inserted", layout.itemCount()),
                 new Property("EXPANSION", "Expansion rate", layout.isScaling() ? layout.expansion() : null));
     }
 
@@ -366,16 +366,16 @@ public final class BloomFilterCommands implements Family {
     void bfDebug(Call call) {
         var layout = required(read(call)).layout();
         call.reply().array(1 + layout.subFilters().size());
-        call.reply().bulk("size:" + layout.items());
+        call.reply().bulk("size:" + layout.itemCount());
         for (var filter : layout.subFilters()) {
             var line = String.format(
                     Locale.ROOT,
                     "bytes:%d bits:%d hashes:%d hashwidth:64 capacity:%d size:%d ratio:%s",
-                    filter.bytes(),
-                    filter.bits(),
-                    filter.hashes(),
+                    filter.bitArrayBytes(),
+                    filter.bitCount(),
+                    filter.hashCount(),
                     filter.capacity(),
-                    filter.items(),
+                    filter.itemCount(),
                     Doubles.formatWithDigits(filter.errorRate(), 6));
             call.reply().bulk(line);
         }
@@ -399,9 +399,9 @@ public final class BloomFilterCommands implements Family {
         reply.array(2);
         if (iterator == 0) {
             reply.integer(1);
-            reply.bulk(filter.layout().header());
+            reply.bulk(filter.layout().scanDumpHeader());
         } else {
-            var chunk = filter.chunk(iterator - 1);
+            var chunk = filter.chunkFrom(iterator - 1);
             reply.integer(chunk.isEmpty() ? 0 : iterator + chunk.length());
             reply.bulk(chunk);
         }
@@ -423,7 +423,7 @@ public final class BloomFilterCommands implements Family {
         var filter = claim(call);
         if (filter == null && iterator == 1) {
             try {
-                create(call, BloomLayout.parse(call.at(3)), 0);
+                create(call, BloomLayout.parseScanDumpHeader(call.at(3)), 0);
             } catch (ModuleDataException e) {
                 throw BAD_DATA;
             }

@@ -63,7 +63,7 @@ public final class ConfigCommands implements Family {
         call.expect(steps);
         var found = new TreeMap<String, String>(String.CASE_INSENSITIVE_ORDER);
         for (int i = 2; i < call.count(); i++) {
-            settings.matching(call.at(i), found);
+            settings.collectMatching(call.at(i), found);
         }
         call.reply().map(found.size());
         found.forEach((name, value) -> {

@@ -28,7 +28,7 @@ public final class DataFamilies {
                 new ExpiryCommands(),
                 new ScanCommands(),
                 new SortCommands(isClusterEnabled),
-                new ObjectCommands(() -> config.policy().countsUses()),
+                new ObjectCommands(() -> config.policy().tracksFrequency()),
                 new StringCommands(argumentBytesMax),
                 new CompareCommands(argumentBytesMax),
                 new BitmapCommands(argumentBytesMax),

@@ -27,11 +27,11 @@ final class CommandLogReply {
         for (var entry : entries) {
             reply.array(6);
             reply.integer(entry.id());
-            reply.integer(entry.seconds());
-            reply.integer(entry.amount());
+            reply.integer(entry.timestampSeconds());
+            reply.integer(entry.durationUsOrBytes());
             reply.array(entry.arguments().size());
             entry.arguments().forEach(reply::bulk);
-            reply.bulk(entry.client());
+            reply.bulk(entry.clientAddress());
             reply.bulk(entry.clientName());
         }
     }

@@ -31,10 +31,10 @@ public final class CommandStatsSection implements InfoSection {
     @Override
     public void write(InfoLines to) {
         for (var command : table.get().all()) {
-            var sum = counters.sum(command.id());
+            var sum = counters.sumForCommand(command.id());
             if (!sum.isEmpty()) {
-                long us = sum.ns() / 1000;
-                double each = sum.calls() == 0 ? 0 : sum.ns() / 1000.0 / sum.calls();
+                long us = sum.totalNs() / 1000;
+                double each = sum.calls() == 0 ? 0 : sum.totalNs() / 1000.0 / sum.calls();
                 to.line(
                         "cmdstat_" + command.name,
                         String.format(
@@ -43,8 +43,8 @@ public final class CommandStatsSection implements InfoSection {
                                 sum.calls(),
                                 us,
                                 each,
-                                sum.rejected(),
-                                sum.failed()));
+                                sum.rejectedCalls(),
+                                sum.failedCalls()));
             }
         }
     }

@@ -78,7 +78,8 @@ public final class DebugCommands implements Family {
     /// Redis's allocator, are refused.
     void debug(Call call) {
         if (!allowed.get()
-                .serve(isLocal(call.session().delegation().client().connection().remoteAddress()))) {
+                .allowsClient(isLocal(
+                        call.session().delegation().client().connection().remoteAddress()))) {
             throw DEBUG_NOT_ALLOWED;
         }
         var word = Ascii.toLowerCase(call.at(1).toString());

@@ -74,7 +74,7 @@ public final class HotKeysCommands implements Family {
             throw CommandException.error("hotkey tracking session already in progress");
         }
         if (before != null) {
-            before.discard();
+            before.discardRankings();
         }
         call.reply().ok();
     }
@@ -204,7 +204,7 @@ public final class HotKeysCommands implements Family {
             throw CommandException.error("hotkey tracking session in progress, stop tracking first");
         }
         if (last != null && search.compareAndSet(last, null)) {
-            last.discard();
+            last.discardRankings();
         }
         call.reply().ok();
     }
@@ -225,7 +225,7 @@ public final class HotKeysCommands implements Family {
         }
         reply.array(1);
         int mark = reply.size();
-        reply.insertMapHeader(mark, fields(reply, last.found()));
+        reply.insertMapHeader(mark, fields(reply, last.results()));
     }
 
     /// Writes the fields and returns how many.
@@ -233,53 +233,56 @@ public final class HotKeysCommands implements Family {
         var wanted = found.search();
         int count = 7;
         field(to, "tracking-active", found.isOver() ? 0 : 1);
-        field(to, "sample-ratio", wanted.ratio());
+        field(to, "sample-ratio", wanted.sampleRatio());
         to.bulk("selected-slots");
         ranges(to, wanted.slots());
         if (wanted.slots() != null) {
-            if (wanted.ratio() > 1) {
+            if (wanted.sampleRatio() > 1) {
                 field(
                         to,
                         "sampled-commands-selected-slots-us",
-                        us(found.ofSampled().ns()));
+                        us(found.sampledCost().ns()));
                 count++;
             }
-            field(to, "all-commands-selected-slots-us", us(found.ofSelected().ns()));
+            field(
+                    to,
+                    "all-commands-selected-slots-us",
+                    us(found.selectedSlotsCost().ns()));
             count++;
         }
-        field(to, "all-commands-all-slots-us", us(found.ofAll().ns()));
+        field(to, "all-commands-all-slots-us", us(found.totalCost().ns()));
         if (wanted.slots() != null) {
-            if (wanted.ratio() > 1) {
+            if (wanted.sampleRatio() > 1) {
                 field(
                         to,
                         "net-bytes-sampled-commands-selected-slots",
-                        found.ofSampled().bytes());
+                        found.sampledCost().bytes());
                 count++;
             }
             field(
                     to,
                     "net-bytes-all-commands-selected-slots",
-                    found.ofSelected().bytes());
+                    found.selectedSlotsCost().bytes());
             count++;
         }
-        field(to, "net-bytes-all-commands-all-slots", found.ofAll().bytes());
+        field(to, "net-bytes-all-commands-all-slots", found.totalCost().bytes());
         field(to, "collection-start-time-unix-ms", found.startedMs());
         field(to, "collection-duration-ms", found.tookMs());
-        if (wanted.byTime()) {
-            field(to, "total-cpu-time-user-ms", found.processor().userMs());
-            field(to, "total-cpu-time-sys-ms", found.processor().systemMs());
+        if (wanted.ranksByTime()) {
+            field(to, "total-cpu-time-user-ms", found.cpuTime().userMs());
+            field(to, "total-cpu-time-sys-ms", found.cpuTime().systemMs());
             count += 2;
         }
-        if (wanted.byBytes()) {
-            field(to, "total-net-bytes", found.ofAll().bytes());
+        if (wanted.ranksByBytes()) {
+            field(to, "total-net-bytes", found.totalCost().bytes());
             count++;
         }
-        if (wanted.byTime()) {
-            ranking(to, "by-cpu-time-us", found.byTime(), 1000);
+        if (wanted.ranksByTime()) {
+            ranking(to, "by-cpu-time-us", found.topKeysByTime(), 1000);
             count++;
         }
-        if (wanted.byBytes()) {
-            ranking(to, "by-net-bytes", found.byBytes(), 1);
+        if (wanted.ranksByBytes()) {
+            ranking(to, "by-net-bytes", found.topKeysByBytes(), 1);
             count++;
         }
         return count;

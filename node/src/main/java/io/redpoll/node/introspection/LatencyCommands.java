@@ -61,14 +61,14 @@ public final class LatencyCommands implements Family {
     /// Replies with an array that has, for each kind of event, its name, the time and duration of the latest one, and
     /// the longest duration.
     void latencyLatest(Call call) {
-        var all = events.all();
+        var all = events.allSeries();
         var reply = call.reply();
         reply.array(all.size());
         for (var series : all) {
             reply.array(4);
             reply.bulk(series.event());
-            reply.integer(series.latest().seconds());
-            reply.integer(series.latest().ms());
+            reply.integer(series.latestSample().timestampSeconds());
+            reply.integer(series.latestSample().durationMs());
             reply.integer(series.maxMs());
         }
     }
@@ -81,14 +81,14 @@ public final class LatencyCommands implements Family {
 
     /// Replies with an array of pairs: the time, and the duration in milliseconds.
     void latencyHistory(Call call) {
-        var series = events.find(call.at(2).toString());
+        var series = events.findSeries(call.at(2).toString());
         List<Sample> samples = series == null ? List.of() : series.samples();
         var reply = call.reply();
         reply.array(samples.size());
         for (var sample : samples) {
             reply.array(2);
-            reply.integer(sample.seconds());
-            reply.integer(sample.ms());
+            reply.integer(sample.timestampSeconds());
+            reply.integer(sample.durationMs());
         }
     }
 
@@ -115,16 +115,16 @@ public final class LatencyCommands implements Family {
 
     /// Replies with text; with an error if there is no such event.
     void latencyGraph(Call call) {
-        var series = events.find(call.at(2).toString());
+        var series = events.findSeries(call.at(2).toString());
         if (series == null) {
             throw CommandException.error("No samples available for event '" + call.at(2) + "'");
         }
         var samples = series.samples();
         var text = new StringBuilder(series.event())
                 .append(" - high ")
-                .append(samples.stream().mapToLong(Sample::ms).max().orElse(0))
+                .append(samples.stream().mapToLong(Sample::durationMs).max().orElse(0))
                 .append(" ms, low ")
-                .append(samples.stream().mapToLong(Sample::ms).min().orElse(0))
+                .append(samples.stream().mapToLong(Sample::durationMs).min().orElse(0))
                 .append(" ms (all time high ")
                 .append(series.maxMs())
                 .append(" ms)\n")
@@ -173,8 +173,8 @@ public final class LatencyCommands implements Family {
         var latency = new LatencyHistogram();
         for (var command : asked) {
             latency.clear();
-            counters.addLatency(command.id(), latency);
-            if (latency.total() > 0) {
+            counters.collectLatencies(command.id(), latency);
+            if (latency.totalCount() > 0) {
                 reply.bulk(command.name);
                 write(latency, call);
                 found++;
@@ -192,7 +192,7 @@ public final class LatencyCommands implements Family {
         });
         reply.map(2);
         reply.bulk("calls");
-        reply.integer(latency.total());
+        reply.integer(latency.totalCount());
         reply.bulk("histogram_usec");
         reply.map(levels.size() / 2);
         levels.forEach(reply::integer);

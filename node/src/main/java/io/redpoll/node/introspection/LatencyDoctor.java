@@ -31,7 +31,7 @@ final class LatencyDoctor {
             return "Latency events are not recorded. To record all events above a threshold, use CONFIG SET"
                     + " latency-monitor-threshold <milliseconds>.\n";
         }
-        var all = events.all();
+        var all = events.allSeries();
         if (all.isEmpty()) {
             return "No latency event was recorded: nothing took " + events.thresholdMs() + " ms or longer.\n";
         }
@@ -59,12 +59,12 @@ final class LatencyDoctor {
 
     private static String line(Series series, long nowSeconds) {
         var samples = series.samples();
-        double mean = samples.stream().mapToLong(Sample::ms).average().orElse(0);
+        double mean = samples.stream().mapToLong(Sample::durationMs).average().orElse(0);
         double deviation = samples.stream()
-                .mapToDouble(sample -> Math.abs(sample.ms() - mean))
+                .mapToDouble(sample -> Math.abs(sample.durationMs() - mean))
                 .average()
                 .orElse(0);
-        long period = Math.max(1, nowSeconds - samples.getFirst().seconds());
+        long period = Math.max(1, nowSeconds - samples.getFirst().timestampSeconds());
         return String.format(
                 Locale.ROOT,
                 "%s: %d latency spikes (average %.0f ms, mean deviation %.0f ms, period %.2f sec)."

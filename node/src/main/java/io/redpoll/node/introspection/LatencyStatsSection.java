@@ -42,15 +42,15 @@ public final class LatencyStatsSection implements InfoSection {
         var latency = new LatencyHistogram();
         for (var command : table.get().all()) {
             latency.clear();
-            counters.addLatency(command.id(), latency);
-            if (latency.total() > 0) {
+            counters.collectLatencies(command.id(), latency);
+            if (latency.totalCount() > 0) {
                 to.line("latency_percentiles_usec_" + command.name, percentiles(latency, config));
             }
         }
     }
 
     private static String percentiles(LatencyHistogram latency, MonitoringConfig config) {
-        return config.percentiles().stream()
+        return config.latencyPercentiles().stream()
                 .map(percent -> String.format(
                         Locale.ROOT, "p%s=%.3f", shortest(percent), latency.percentileNs(percent) / 1000.0))
                 .collect(Collectors.joining(","));

@@ -44,29 +44,29 @@ public final class MemorySection implements InfoSection {
     @Override
     public void write(InfoLines to) {
         var now = facts.now();
-        to.bytes("used_memory", now.used())
-                .bytes("used_memory_rss", now.resident())
-                .bytes("used_memory_peak", now.peak())
-                .percent("used_memory_peak_perc", now.used(), now.peak())
+        to.bytesWithHuman("used_memory", now.used())
+                .bytesWithHuman("used_memory_rss", now.resident())
+                .bytesWithHuman("used_memory_peak", now.peak())
+                .percentLine("used_memory_peak_perc", now.used(), now.peak())
                 .line("used_memory_overhead", now.overhead())
                 .line("used_memory_startup", now.atStart())
                 .line("used_memory_dataset", now.dataset())
-                .percent("used_memory_dataset_perc", now.dataset(), now.net())
-                .bytes("used_memory_heap", now.heap())
+                .percentLine("used_memory_dataset_perc", now.dataset(), now.net())
+                .bytesWithHuman("used_memory_heap", now.heap())
                 .line("used_memory_journal", now.journal())
                 .line("used_memory_buffers", now.buffers())
                 .line("used_memory_jvm", now.jvm())
                 .line("allocator_allocated", now.used())
                 .line("allocator_active", now.reserved())
-                .line("allocator_resident", now.reserved() - Swap.PROCESS.bytes())
-                .line("allocator_swapped", Swap.PROCESS.bytes())
-                .bytes("total_system_memory", MemoryFacts.systemBytes());
+                .line("allocator_resident", now.reserved() - Swap.PROCESS.swappedBytes())
+                .line("allocator_swapped", Swap.PROCESS.swappedBytes())
+                .bytesWithHuman("total_system_memory", MemoryFacts.systemBytes());
         to.line("mem_ceiling", MemoryCeiling.PROCESS.bytes());
         for (var owner : HeapBudget.values()) {
             to.line("mem_heap_" + Ascii.toLowerCase(owner.name()), owner.usedBytes());
         }
         writeScripts(to);
-        to.bytes("maxmemory", config.maxmemoryBytes())
+        to.bytesWithHuman("maxmemory", config.maxmemoryBytes())
                 .line(
                         "maxmemory_policy",
                         Ascii.toLowerCase(config.policy().name()).replace('_', '-'));
@@ -94,9 +94,9 @@ public final class MemorySection implements InfoSection {
                 .line("number_of_functions", functions.count())
                 .line("number_of_libraries", functions.libraryCount())
                 .line("used_memory_vm_functions", 0)
-                .bytes("used_memory_vm_total", 0)
+                .bytesWithHuman("used_memory_vm_total", 0)
                 .line("used_memory_functions", ofFunctions)
-                .bytes("used_memory_scripts", scripts.bytes() + ofFunctions);
+                .bytesWithHuman("used_memory_scripts", scripts.bytes() + ofFunctions);
     }
 
     /// The fragmentation fields leave out the JVM's own memory, because monitoring tools warn if these values are high.

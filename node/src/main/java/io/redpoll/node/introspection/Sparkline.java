@@ -24,12 +24,12 @@ final class Sparkline {
     }
 
     private static void drawPart(List<Sample> samples, int from, int end, long nowSeconds, StringBuilder to) {
-        long low = samples.stream().mapToLong(Sample::ms).min().orElse(0);
-        long high = samples.stream().mapToLong(Sample::ms).max().orElse(0);
+        long low = samples.stream().mapToLong(Sample::durationMs).min().orElse(0);
+        long high = samples.stream().mapToLong(Sample::durationMs).max().orElse(0);
         int steps = ROWS * TOPS.length();
         for (int row = ROWS - 1; row >= 0; row--) {
             for (int i = from; i < end; i++) {
-                long above = samples.get(i).ms() - low;
+                long above = samples.get(i).durationMs() - low;
                 int step = (int) Math.min(steps - 1, above * steps / Math.max(1, high - low));
                 int inRow = step - row * TOPS.length();
                 to.append(inRow < 0 ? ' ' : inRow >= TOPS.length() ? '|' : TOPS.charAt(inRow));
@@ -37,7 +37,7 @@ final class Sparkline {
             to.append('\n');
         }
         var labels = samples.subList(from, end).stream()
-                .map(sample -> ago(nowSeconds - sample.seconds()))
+                .map(sample -> ago(nowSeconds - sample.timestampSeconds()))
                 .toList();
         int height = labels.stream().mapToInt(String::length).max().orElse(0);
         to.append('\n');

@@ -19,8 +19,8 @@ import java.util.logging.Logger;
 /// system cannot allocate blocks, that is logged once, and every size is accepted.
 final class AllocatedSpace implements Disk.Space {
     private static final Logger LOG = Logger.getLogger(AllocatedSpace.class.getName());
-    private static final int NONE = -1;
-    private static final int OWNER_ONLY = 0600;
+    private static final int NO_DESCRIPTOR = -1;
+    private static final int OWNER_ONLY_MODE = 0600;
 
     // The error numbers of Linux.
     private static final int EINTR = 4;
@@ -28,8 +28,8 @@ final class AllocatedSpace implements Disk.Space {
     private static final int EDQUOT = 122;
 
     private final Path directory;
-    private int descriptor = NONE;
-    private long size;
+    private int fileDescriptor = NO_DESCRIPTOR;
+    private long allocatedBytes;
     private boolean isUnsupported;
 
     AllocatedSpace(Path directory) {
@@ -51,16 +51,16 @@ final class AllocatedSpace implements Disk.Space {
 
     @Override
     public boolean resize(long bytes) {
-        if (isUnsupported || bytes == size) {
+        if (isUnsupported || bytes == allocatedBytes) {
             return true;
         }
         try {
-            if (bytes < size) {
-                call("ftruncate", descriptor, bytes);
-            } else if (!grow(bytes)) {
+            if (bytes < allocatedBytes) {
+                callLibc("ftruncate", fileDescriptor, bytes);
+            } else if (!tryGrowTo(bytes)) {
                 return false;
             }
-            size = bytes;
+            allocatedBytes = bytes;
         } catch (IOException e) {
             if (DiskFullException.isReportedBy(e)) {
                 return false;
@@ -75,16 +75,16 @@ final class AllocatedSpace implements Disk.Space {
         return true;
     }
 
-    private boolean grow(long bytes) throws IOException {
-        if (descriptor == NONE) {
-            descriptor = createUnnamed();
+    private boolean tryGrowTo(long bytes) throws IOException {
+        if (fileDescriptor == NO_DESCRIPTOR) {
+            fileDescriptor = createUnlinkedFile();
         }
         int error;
         do {
-            error = call("posix_fallocate", descriptor, size, bytes - size);
+            error = callLibc("posix_fallocate", fileDescriptor, allocatedBytes, bytes - allocatedBytes);
         } while (error == EINTR);
         if (error == ENOSPC || error == EDQUOT) {
-            call("ftruncate", descriptor, size); // a part may have been allocated
+            callLibc("ftruncate", fileDescriptor, allocatedBytes); // a part may have been allocated
             return false;
         }
         if (error != 0) {
@@ -93,10 +93,10 @@ final class AllocatedSpace implements Disk.Space {
         return true;
     }
 
-    private int createUnnamed() throws IOException {
-        var path = Files.createTempFile(directory, Manifest.TEMPORARY, ".reserve");
+    private int createUnlinkedFile() throws IOException {
+        var path = Files.createTempFile(directory, Manifest.TEMPORARY_PREFIX, ".reserve");
         try (var arena = Arena.ofConfined()) {
-            int opened = call("creat", arena.allocateFrom(path.toString()).address(), OWNER_ONLY);
+            int opened = callLibc("creat", arena.allocateFrom(path.toString()).address(), OWNER_ONLY_MODE);
             if (opened < 0) {
                 throw new IOException("cannot open " + path);
             }
@@ -109,7 +109,7 @@ final class AllocatedSpace implements Disk.Space {
     /// Calls a function that returns an `int`. Calls are rare, and the linker caches what is expensive.
     ///
     /// @param arguments each an [Integer] or a [Long]
-    private static int call(String name, Object... arguments) throws IOException {
+    private static int callLibc(String name, Object... arguments) throws IOException {
         var layouts = new MemoryLayout[arguments.length];
         for (int i = 0; i < layouts.length; i++) {
             layouts[i] = arguments[i] instanceof Long ? JAVA_LONG : JAVA_INT;
@@ -127,13 +127,13 @@ final class AllocatedSpace implements Disk.Space {
     @Override
     public void close() {
         try {
-            if (descriptor != NONE) {
-                call("close", descriptor);
+            if (fileDescriptor != NO_DESCRIPTOR) {
+                callLibc("close", fileDescriptor);
             }
         } catch (IOException e) {
             LOG.log(Level.WARNING, "Cannot free reserved disk space: {0}", e.getMessage());
         }
-        descriptor = NONE;
-        size = 0;
+        fileDescriptor = NO_DESCRIPTOR;
+        allocatedBytes = 0;
     }
 }

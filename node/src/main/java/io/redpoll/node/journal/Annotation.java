@@ -23,37 +23,37 @@ import org.jspecify.annotations.Nullable;
 /// @param kind the second word
 /// @param values the names and values around each `=`
 record Annotation(String kind, Map<String, String> values) {
-    static final String MARK = "#REDPOLL ";
+    static final String LINE_PREFIX = "#REDPOLL ";
 
     /// The start of Redis's line with the time, in seconds, of the commands after it.
-    static final String TIME = "#TS:";
+    static final String TIMESTAMP_PREFIX = "#TS:";
 
-    static final String BATCH = "batch";
-    static final String CUT = "cut";
-    static final String HISTORY = "history";
-    static final String EPOCH = "epoch";
-    static final String NOOP = "noop";
-    static final String BASE = "base";
-    static final String END = "end";
+    static final String KIND_BATCH = "batch";
+    static final String KIND_CUT = "cut";
+    static final String KIND_HISTORY = "history";
+    static final String KIND_EPOCH = "epoch";
+    static final String KIND_NOOP = "noop";
+    static final String KIND_BASE = "base";
+    static final String KIND_END = "end";
 
     /// Redis reads lines of up to 1,024 bytes.
     static final int LINE_BYTES_MAX = 1000;
 
     /// The length of `crc=`, eight digits and the end of the line.
-    static final int CRC_BYTES = 4 + 8 + 2;
+    static final int CRC_SUFFIX_BYTES = 4 + 8 + 2;
 
     /// The line from `address` to its line feed, or null if it is not one of ours.
     static @Nullable Annotation parse(long address, int length) {
-        if (length < MARK.length() + 2 || length > LINE_BYTES_MAX) {
+        if (length < LINE_PREFIX.length() + 2 || length > LINE_BYTES_MAX) {
             return null;
         }
         var bytes = new byte[length];
         Memory.copy(address, bytes, 0, length);
         var line = new String(bytes, StandardCharsets.ISO_8859_1);
-        if (!line.startsWith(MARK) || !line.endsWith("\r\n")) {
+        if (!line.startsWith(LINE_PREFIX) || !line.endsWith("\r\n")) {
             return null;
         }
-        var words = line.substring(MARK.length(), length - 2).split(" ", -1);
+        var words = line.substring(LINE_PREFIX.length(), length - 2).split(" ", -1);
         var values = new HashMap<String, String>();
         for (int i = 1; i < words.length; i++) {
             int equals = words[i].indexOf('=');
@@ -61,15 +61,15 @@ record Annotation(String kind, Map<String, String> values) {
                 return null;
             }
         }
-        return isDecodable(values.getOrDefault("by", "")) ? new Annotation(words[0], values) : null;
+        return isUrlDecodable(values.getOrDefault("by", "")) ? new Annotation(words[0], values) : null;
     }
 
     /// Whether a comment is one of our lines with a checksum, even if a part of it is damaged.
-    static boolean resemblesOurs(String line) {
+    static boolean looksLikeAnnotation(String line) {
         return line.contains("REDPOLL") || line.contains(" crc=");
     }
 
-    private static boolean isDecodable(String name) {
+    private static boolean isUrlDecodable(String name) {
         try {
             return !URLDecoder.decode(name, StandardCharsets.UTF_8).isEmpty() || name.isEmpty();
         } catch (IllegalArgumentException damaged) {
@@ -77,20 +77,22 @@ record Annotation(String kind, Map<String, String> values) {
         }
     }
 
-    /// The time in a [#TIME] line, in seconds since 1970; -1 if the line has none.
-    static long second(long address, int length) {
-        if (length < TIME.length() + 3 || length > TIME.length() + 2 + 18) {
+    /// The time in a [#TIMESTAMP_PREFIX] line, in seconds since 1970; -1 if the line has none.
+    static long parseTimestampSeconds(long address, int length) {
+        if (length < TIMESTAMP_PREFIX.length() + 3 || length > TIMESTAMP_PREFIX.length() + 2 + 18) {
             return -1;
         }
         var bytes = new byte[length];
         Memory.copy(address, bytes, 0, length);
         var line = new String(bytes, StandardCharsets.ISO_8859_1);
-        var digits = line.substring(TIME.length(), length - 2);
-        return line.startsWith(TIME) && line.endsWith("\r\n") && digits.matches("[0-9]+") ? Long.parseLong(digits) : -1;
+        var digits = line.substring(TIMESTAMP_PREFIX.length(), length - 2);
+        return line.startsWith(TIMESTAMP_PREFIX) && line.endsWith("\r\n") && digits.matches("[0-9]+")
+                ? Long.parseLong(digits)
+                : -1;
     }
 
     /// The named value as a non-negative number; -1 if it is missing or not such a number.
-    long number(String name) {
+    long numberValue(String name) {
         var value = values.get(name);
         if (value == null || !value.matches("[0-9]{1,19}")) {
             return -1;
@@ -113,49 +115,49 @@ record Annotation(String kind, Map<String, String> values) {
         return URLDecoder.decode(values.getOrDefault("by", ""), StandardCharsets.UTF_8);
     }
 
-    static String history(EpochTable.Start start) {
-        return epochLine(HISTORY, start.epoch(), start.offset(), start.coordinator());
+    static String historyLine(EpochTable.Start start) {
+        return epochLine(KIND_HISTORY, start.epoch(), start.offset(), start.coordinator());
     }
 
-    static String epoch(long epoch, long offset, String coordinator) {
-        return epochLine(EPOCH, epoch, offset, coordinator);
+    static String epochStartLine(long epoch, long offset, String coordinator) {
+        return epochLine(KIND_EPOCH, epoch, offset, coordinator);
     }
 
     private static String epochLine(String kind, long epoch, long offset, String coordinator) {
-        return MARK + kind + " epoch=" + epoch + " offset=" + offset + " by="
+        return LINE_PREFIX + kind + " epoch=" + epoch + " offset=" + offset + " by="
                 + URLEncoder.encode(coordinator, StandardCharsets.UTF_8) + "\r\n";
     }
 
-    static String noop(long offset, int length) {
-        return MARK + NOOP + " offset=" + offset + " length=" + length + "\r\n";
+    static String noopLine(long offset, int length) {
+        return LINE_PREFIX + KIND_NOOP + " offset=" + offset + " length=" + length + "\r\n";
     }
 
-    static String time(long second) {
-        return TIME + second + "\r\n";
+    static String timestampLine(long second) {
+        return TIMESTAMP_PREFIX + second + "\r\n";
     }
 
-    static String base(long offset, long epoch) {
-        return MARK + BASE + " offset=" + offset + " epoch=" + epoch + "\r\n";
+    static String baseLine(long offset, long epoch) {
+        return LINE_PREFIX + KIND_BASE + " offset=" + offset + " epoch=" + epoch + "\r\n";
     }
 
     /// The last line of a base, without `crc=` and the end of the line.
-    static String end(long bytes) {
-        return MARK + END + " bytes=" + bytes + " ";
+    static String endLineWithoutCrc(long bytes) {
+        return LINE_PREFIX + KIND_END + " bytes=" + bytes + " ";
     }
 
     /// The line after a cut, without `crc=` and the end of the line.
-    static String cut(int batchCrc, long offset) {
-        return cutPrefix(batchCrc) + "offset=" + offset + " ";
+    static String cutLineWithoutCrc(int batchCrc, long offset) {
+        return cutLinePrefix(batchCrc) + "offset=" + offset + " ";
     }
 
     /// The start of the cut line of one batch. A value in the batch can imitate it only if its client can predict the
     /// batch's checksum.
-    static String cutPrefix(int batchCrc) {
-        return MARK + CUT + " batch=" + AnnotationChecksum.digits(batchCrc) + " ";
+    static String cutLinePrefix(int batchCrc) {
+        return LINE_PREFIX + KIND_CUT + " batch=" + AnnotationChecksum.toHex(batchCrc) + " ";
     }
 
     /// The line before a batch, without `crc=` and the end of the line.
-    static String batch(long offset, long epoch, long bytes) {
-        return MARK + BATCH + " offset=" + offset + " epoch=" + epoch + " bytes=" + bytes + " ";
+    static String batchLineWithoutCrc(long offset, long epoch, long bytes) {
+        return LINE_PREFIX + KIND_BATCH + " offset=" + offset + " epoch=" + epoch + " bytes=" + bytes + " ";
     }
 }

@@ -19,10 +19,10 @@ final class AnnotationChecksum {
 
     /// Starts a new checksum that is chained to the previous one.
     ///
-    /// @param before the previous checksum; 0 at the start of a file
-    AnnotationChecksum after(int before) {
+    /// @param previousCrc the previous checksum; 0 at the start of a file
+    AnnotationChecksum startAfter(int previousCrc) {
         crc.reset();
-        crc.update(digits(before).getBytes(StandardCharsets.ISO_8859_1));
+        crc.update(toHex(previousCrc).getBytes(StandardCharsets.ISO_8859_1));
         return this;
     }
 
@@ -50,7 +50,7 @@ final class AnnotationChecksum {
         return (int) crc.getValue();
     }
 
-    static String digits(int value) {
+    static String toHex(int value) {
         return HexFormat.of().toHexDigits(value);
     }
 }

@@ -17,147 +17,147 @@ import org.jspecify.annotations.Nullable;
 final class AofBatch {
     static final int BYTES_MAX = 256 << 10;
 
-    private static final int LARGE_BYTES = BYTES_MAX / 2;
-    private static final int GAP_BYTES = 160;
+    private static final int COPIED_PAYLOAD_BYTES_MAX = BYTES_MAX / 2;
+    private static final int ANNOTATION_GAP_BYTES = 160;
 
     /// The most bytes that are written in addition to one payload: SELECT, MULTI and EXEC, or an epoch annotation, plus
     /// a timestamp line.
     private static final int OVERHEAD_BYTES_MAX = 1200;
 
-    private static final byte[] LINE_END = bytes("\r\n");
+    private static final byte[] LINE_END = toLatin1("\r\n");
     private static final int NO_DB = -1;
 
     private final Arena arena = Arena.ofShared();
     private final ByteBuffer buffer;
-    private final long address;
-    private final AnnotationChecksum chain = new AnnotationChecksum();
+    private final long bufferAddress;
+    private final AnnotationChecksum checksum = new AnnotationChecksum();
 
-    private long start;
+    private long startPosition;
     private long epoch;
-    private long second;
-    private long annotatedSecond;
-    private int at = GAP_BYTES;
-    private int db = NO_DB;
+    private long timestampSeconds;
+    private long writtenTimestampSeconds;
+    private int writeOffset = ANNOTATION_GAP_BYTES;
+    private int selectedDb = NO_DB;
 
-    private @Nullable ByteBuffer large;
-    private int largeAt;
+    private @Nullable ByteBuffer largePayload;
+    private int largePayloadOffset;
 
     /// @param epoch the epoch of the record that precedes the batch's first record
     AofBatch(long epoch) {
         var memory = arena.allocate(BYTES_MAX + OVERHEAD_BYTES_MAX, 64);
         buffer = memory.asByteBuffer();
-        address = memory.address();
+        bufferAddress = memory.address();
         this.epoch = epoch;
     }
 
     boolean isEmpty() {
-        return at == GAP_BYTES && large == null;
+        return writeOffset == ANNOTATION_GAP_BYTES && largePayload == null;
     }
 
     /// Resets the state for a new file, so that the selected database and the timestamp are written again.
     void beginFile(long position, long epochBefore) {
-        start = position;
+        startPosition = position;
         epoch = epochBefore;
-        db = NO_DB;
-        annotatedSecond = 0;
+        selectedDb = NO_DB;
+        writtenTimestampSeconds = 0;
     }
 
     /// Sets the timestamp of the records that are added next, in seconds since 1970; 0 to write no timestamp lines.
-    void runAt(long second) {
-        this.second = second;
+    void setTimestamp(long second) {
+        this.timestampSeconds = second;
     }
 
     /// Adds a timestamp line, unless the file already has one for this second.
-    void addTime() {
-        if (second != annotatedSecond && second != 0) {
-            put(bytes(Annotation.time(second)));
+    void addTimestampIfChanged() {
+        if (timestampSeconds != writtenTimestampSeconds && timestampSeconds != 0) {
+            put(toLatin1(Annotation.timestampLine(timestampSeconds)));
         }
-        annotatedSecond = second;
+        writtenTimestampSeconds = timestampSeconds;
     }
 
     /// Adds a line that is not a record.
-    void add(String line) {
-        put(bytes(line));
+    void addLine(String line) {
+        put(toLatin1(line));
     }
 
     /// Adds a frame; the memory of a large one must stay valid until [#write] returns.
     ///
     /// @return false if there is no room: call [#write] first
-    boolean add(long frame, long position) {
-        int length = Frame.length(frame);
-        if (large != null || (!isEmpty() && at + (long) length + OVERHEAD_BYTES_MAX > BYTES_MAX)) {
+    boolean tryAddFrame(long frame, long position) {
+        int length = Frame.payloadLength(frame);
+        if (largePayload != null || (!isEmpty() && writeOffset + (long) length + OVERHEAD_BYTES_MAX > BYTES_MAX)) {
             return false;
         }
         if (isEmpty()) {
-            start = position;
+            startPosition = position;
         }
-        addTime();
+        addTimestampIfChanged();
         int flags = Frame.flags(frame);
-        long payload = Frame.payload(frame);
-        if ((flags & Frame.EPOCH) != 0) {
-            var begun = Frame.epochOf(frame, position);
+        long payload = Frame.payloadAddress(frame);
+        if ((flags & Frame.FLAG_EPOCH) != 0) {
+            var begun = Frame.parseEpochStart(frame, position);
             epoch = begun.epoch();
-            put(bytes(Annotation.epoch(epoch, position, begun.coordinator())));
-        } else if ((flags & Frame.NOOP) != 0) {
-            put(bytes(Annotation.noop(position, length)));
+            put(toLatin1(Annotation.epochStartLine(epoch, position, begun.coordinator())));
+        } else if ((flags & Frame.FLAG_NOOP) != 0) {
+            put(toLatin1(Annotation.noopLine(position, length)));
         } else {
-            select(Frame.db(frame));
-            boolean transaction = (flags & Frame.TRANSACTION) != 0;
+            putSelectIfNeeded(Frame.db(frame));
+            boolean transaction = (flags & Frame.FLAG_TRANSACTION) != 0;
             if (transaction) {
                 put(RecordText.MULTI);
             }
             putPayload(payload, length);
             if (transaction) {
                 put(RecordText.EXEC);
-                db = NO_DB; // the record may have selected another one
+                selectedDb = NO_DB; // the record may have selected another one
             }
         }
         return true;
     }
 
-    private void select(int wanted) {
-        if (db == wanted) {
+    private void putSelectIfNeeded(int wanted) {
+        if (selectedDb == wanted) {
             return;
         }
-        put(RecordText.SELECT);
-        Memory.putByte(address + at++, (byte) ('0' + Numbers.lengthOf(wanted)));
+        put(RecordText.SELECT_PREFIX);
+        Memory.putByte(bufferAddress + writeOffset++, (byte) ('0' + Numbers.lengthOf(wanted)));
         put(LINE_END);
-        at += Numbers.write(address + at, wanted);
+        writeOffset += Numbers.write(bufferAddress + writeOffset, wanted);
         put(LINE_END);
-        db = wanted;
+        selectedDb = wanted;
     }
 
     private void putPayload(long payload, int length) {
-        if (length > LARGE_BYTES) {
-            large = Memory.segment(payload, length).asByteBuffer();
-            largeAt = at;
+        if (length > COPIED_PAYLOAD_BYTES_MAX) {
+            largePayload = Memory.segment(payload, length).asByteBuffer();
+            largePayloadOffset = writeOffset;
         } else {
-            Memory.copy(payload, address + at, length);
-            at += length;
+            Memory.copy(payload, bufferAddress + writeOffset, length);
+            writeOffset += length;
         }
     }
 
     private void put(byte[] bytes) {
-        Memory.copy(bytes, 0, address + at, bytes.length);
-        at += bytes.length;
+        Memory.copy(bytes, 0, bufferAddress + writeOffset, bytes.length);
+        writeOffset += bytes.length;
     }
 
-    private static byte[] bytes(String text) {
+    private static byte[] toLatin1(String text) {
         return text.getBytes(StandardCharsets.ISO_8859_1);
     }
 
     /// The length of the annotation and the bytes.
     long bytesToWrite() {
-        return line().length() + Annotation.CRC_BYTES + contentBytes();
+        return annotationLine().length() + Annotation.CRC_SUFFIX_BYTES + contentBytes();
     }
 
     private long contentBytes() {
-        var middle = large;
-        return (long) at - GAP_BYTES + (middle == null ? 0 : middle.remaining());
+        var middle = largePayload;
+        return (long) writeOffset - ANNOTATION_GAP_BYTES + (middle == null ? 0 : middle.remaining());
     }
 
-    private String line() {
-        return Annotation.batch(start, epoch, contentBytes());
+    private String annotationLine() {
+        return Annotation.batchLineWithoutCrc(startPosition, epoch, contentBytes());
     }
 
     /// Decides what happens if the disk is full.
@@ -168,48 +168,50 @@ final class AofBatch {
 
     /// Writes the annotation and the bytes, and clears the batch.
     ///
-    /// @param crcBefore checksum of the previous annotation
+    /// @param previousCrc checksum of the previous annotation
     /// @return the checksum of this one
-    int write(Disk.DiskFile file, int crcBefore, FullDisk full) throws IOException {
-        var middle = large;
-        var line = line();
-        chain.after(crcBefore).add(line);
+    int write(Disk.DiskFile file, int previousCrc, FullDisk fullDiskHandler) throws IOException {
+        var middle = largePayload;
+        var line = annotationLine();
+        checksum.startAfter(previousCrc).add(line);
         if (middle == null) {
-            chain.add(range(GAP_BYTES, at));
+            checksum.add(bufferSlice(ANNOTATION_GAP_BYTES, writeOffset));
         } else {
-            chain.add(range(GAP_BYTES, largeAt)).add(middle.duplicate()).add(range(largeAt, at));
+            checksum.add(bufferSlice(ANNOTATION_GAP_BYTES, largePayloadOffset))
+                    .add(middle.duplicate())
+                    .add(bufferSlice(largePayloadOffset, writeOffset));
         }
-        int crc = chain.value();
-        var head = bytes(line + "crc=" + AnnotationChecksum.digits(crc) + "\r\n");
-        Memory.copy(head, 0, address + GAP_BYTES - head.length, head.length);
+        int crc = checksum.value();
+        var head = toLatin1(line + "crc=" + AnnotationChecksum.toHex(crc) + "\r\n");
+        Memory.copy(head, 0, bufferAddress + ANNOTATION_GAP_BYTES - head.length, head.length);
         if (middle == null) {
-            writeAll(file, range(GAP_BYTES - head.length, at), full);
+            writeAll(file, bufferSlice(ANNOTATION_GAP_BYTES - head.length, writeOffset), fullDiskHandler);
         } else {
-            writeAll(file, range(GAP_BYTES - head.length, largeAt), full);
-            writeAll(file, middle, full);
-            writeAll(file, range(largeAt, at), full);
+            writeAll(file, bufferSlice(ANNOTATION_GAP_BYTES - head.length, largePayloadOffset), fullDiskHandler);
+            writeAll(file, middle, fullDiskHandler);
+            writeAll(file, bufferSlice(largePayloadOffset, writeOffset), fullDiskHandler);
         }
-        at = GAP_BYTES;
-        large = null;
+        writeOffset = ANNOTATION_GAP_BYTES;
+        largePayload = null;
         return crc;
     }
 
-    private static void writeAll(Disk.DiskFile file, ByteBuffer bytes, FullDisk full) throws IOException {
+    private static void writeAll(Disk.DiskFile file, ByteBuffer bytes, FullDisk fullDiskHandler) throws IOException {
         while (bytes.hasRemaining()) {
             try {
                 file.write(bytes);
             } catch (DiskFullException e) {
-                full.awaitRoom(e);
+                fullDiskHandler.awaitRoom(e);
             }
         }
     }
 
-    private ByteBuffer range(int from, int to) {
+    private ByteBuffer bufferSlice(int from, int to) {
         return buffer.slice(from, to - from);
     }
 
     /// Frees the buffer. The garbage collector would do so too late if `appendonly` is switched often.
-    void release() {
+    void freeBuffer() {
         if (arena.scope().isAlive()) {
             arena.close();
         }

@@ -11,18 +11,18 @@ public final class AofCheck {
 
     /// The result of the check.
     ///
-    /// @param commands the number of commands that were read, not counting the snapshot at the beginning
-    /// @param increments the number of increments (files of commands)
-    /// @param epoch the newest epoch in the log; 0 for none
+    /// @param commandCount the number of commands that were read, not counting the snapshot at the beginning
+    /// @param incrementCount the number of increments (files of commands)
+    /// @param lastEpoch the newest epoch in the log; 0 for none
     /// @param verifiedEnd the position up to which the log is unchanged since it was written; everything before it
     ///     can be copied ([AofTruncatedCopy])
     /// @param isEdited whether the log can be loaded, but differs from what the journal wrote
     /// @param tornBytes the size of an incomplete record at the end of the log; it is cut off when a node starts
     /// @param problems messages, each naming a file and a byte offset; empty if the log is intact
     public record Found(
-            long commands,
-            int increments,
-            long epoch,
+            long commandCount,
+            int incrementCount,
+            long lastEpoch,
             long verifiedEnd,
             boolean isEdited,
             long tornBytes,
@@ -35,12 +35,13 @@ public final class AofCheck {
     public static Found run(JournalConfig config, Disk disk, CommandSink sink) throws IOException {
         Manifest manifest;
         try {
-            manifest = Manifest.read(disk, config.path(), config.appendFile());
+            manifest = Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
         } catch (JournalException damaged) {
-            return unreadable(damaged.getMessage());
+            return unreadableResult(damaged.getMessage());
         }
         if (manifest.isEmpty()) {
-            return unreadable(config.path() + " has no manifest that names a file: there is no log");
+            return unreadableResult(
+                    config.appendDirectoryPath() + " has no manifest that names a file: there is no log");
         }
         var walk = new AofWalk(disk, config, manifest, AofWalk.visitorFor(sink));
         var problems = walk.warnings();
@@ -49,22 +50,22 @@ public final class AofCheck {
         } catch (IOException damaged) {
             problems.add(String.valueOf(damaged.getMessage()));
         }
-        var torn = walk.torn();
+        var torn = walk.tornTail();
         if (torn != null) {
             problems.add("%s was not written to its end: byte %d begins a record or batch that is not complete"
-                    .formatted(torn.path(), torn.keep()));
+                    .formatted(torn.path(), torn.validBytes()));
         }
         return new Found(
-                walk.commands(),
+                walk.commandCount(),
                 manifest.increments().size(),
                 walk.lastEpoch(),
                 torn == null ? walk.verifiedEnd() : walk.position(),
                 walk.isEdited(),
-                torn == null ? 0 : torn.bytes(),
+                torn == null ? 0 : torn.tornBytes(),
                 List.copyOf(problems));
     }
 
-    private static Found unreadable(@Nullable String problem) {
+    private static Found unreadableResult(@Nullable String problem) {
         return new Found(0, 0, 0, 0, false, 0, List.of(String.valueOf(problem)));
     }
 }

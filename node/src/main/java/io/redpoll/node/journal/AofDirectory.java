@@ -17,31 +17,31 @@ import java.util.concurrent.atomic.AtomicLong;
 final class AofDirectory {
     private final Disk disk;
     private final Path directory;
-    private final String prefix;
-    private final AtomicLong closedBytes = new AtomicLong();
+    private final String fileNamePrefix;
+    private final AtomicLong closedFileBytes = new AtomicLong();
 
     /// The increments that wait for their base.
-    private final List<Manifest.Entry> unlisted = new ArrayList<>();
+    private final List<Manifest.Entry> unlistedIncrements = new ArrayList<>();
 
     private volatile Manifest manifest = Manifest.EMPTY;
     private volatile boolean isComplete;
 
-    /// @param prefix `appendfilename`
-    AofDirectory(Disk disk, Path directory, String prefix) {
+    /// @param fileNamePrefix `appendfilename`
+    AofDirectory(Disk disk, Path directory, String fileNamePrefix) {
         this.disk = disk;
         this.directory = directory;
-        this.prefix = prefix;
+        this.fileNamePrefix = fileNamePrefix;
     }
 
     /// Deletes the temporary and the outdated files. The others stay until the first base is installed.
     synchronized void open(Manifest found) throws IOException {
         for (var name : disk.list(directory)) {
-            if (name.startsWith(Manifest.TEMPORARY + prefix)
-                    || name.startsWith(Manifest.TEMPORARY.repeat(2) + prefix)) {
+            if (name.startsWith(Manifest.TEMPORARY_PREFIX + fileNamePrefix)
+                    || name.startsWith(Manifest.TEMPORARY_PREFIX.repeat(2) + fileNamePrefix)) {
                 disk.delete(directory.resolve(name));
             }
         }
-        manifest = found.withoutHistory(disk, directory, prefix);
+        manifest = found.deleteHistoryFiles(disk, directory, fileNamePrefix);
     }
 
     /// Like [#open(Manifest)], for files from which the present data was loaded.
@@ -49,7 +49,7 @@ final class AofDirectory {
         open(loaded);
         isComplete = true;
         var base = manifest.base();
-        closedBytes.set(bytesOf(manifest.increments()) + (base == null ? 0 : disk.size(pathOf(base))));
+        closedFileBytes.set(bytesOf(manifest.increments()) + (base == null ? 0 : disk.size(pathOf(base))));
     }
 
     /// Opens the last increment for appending.
@@ -58,7 +58,7 @@ final class AofDirectory {
     synchronized IncrementalAofFile reopenLast(int crc) throws IOException {
         var increment =
                 IncrementalAofFile.reopen(disk, directory, manifest.increments().getLast(), crc);
-        closedBytes.addAndGet(-increment.bytes());
+        closedFileBytes.addAndGet(-increment.fileBytes());
         return increment;
     }
 
@@ -72,12 +72,12 @@ final class AofDirectory {
     }
 
     /// The size of all files except the increment that is being written.
-    long closedBytes() {
-        return closedBytes.get();
+    long closedFileBytes() {
+        return closedFileBytes.get();
     }
 
-    void closed(IncrementalAofFile increment) {
-        closedBytes.addAndGet(increment.bytes());
+    void onIncrementClosed(IncrementalAofFile increment) {
+        closedFileBytes.addAndGet(increment.fileBytes());
     }
 
     /// Does not wait for the disk.
@@ -86,80 +86,81 @@ final class AofDirectory {
     }
 
     synchronized Manifest.Entry nextIncrement() {
-        return unlisted.isEmpty()
-                ? manifest.nextIncrement(prefix)
-                : Manifest.incrementOf(prefix, unlisted.getLast().sequence() + 1);
+        return unlistedIncrements.isEmpty()
+                ? manifest.nextIncrement(fileNamePrefix)
+                : Manifest.incrementOf(
+                        fileNamePrefix, unlistedIncrements.getLast().sequence() + 1);
     }
 
     /// Adds an increment that was created under its temporary name. If the files are complete, it is valid after
     /// [#saveManifest()].
-    synchronized void add(Manifest.Entry increment) throws IOException {
+    synchronized void addIncrement(Manifest.Entry increment) throws IOException {
         if (isComplete) {
             disk.rename(temporaryPathOf(increment), pathOf(increment));
             disk.syncDirectory(directory);
             manifest = manifest.withIncrement(increment);
         } else {
-            unlisted.add(increment);
+            unlistedIncrements.add(increment);
         }
     }
 
     /// Returns what it has saved.
     synchronized Manifest saveManifest() throws IOException {
-        manifest.save(disk, directory, prefix);
+        manifest.save(disk, directory, fileNamePrefix);
         return manifest;
     }
 
-    synchronized void deleteUnlisted() throws IOException {
-        deleteUnlisted(unlisted.size());
+    synchronized void deleteUnlistedIncrements() throws IOException {
+        deleteUnlistedIncrements(unlistedIncrements.size());
     }
 
-    private void deleteUnlisted(int count) throws IOException {
-        for (var entry : unlisted.subList(0, count)) {
+    private void deleteUnlistedIncrements(int count) throws IOException {
+        for (var entry : unlistedIncrements.subList(0, count)) {
             disk.delete(temporaryPathOf(entry));
         }
-        unlisted.subList(0, count).clear();
+        unlistedIncrements.subList(0, count).clear();
     }
 
     /// Writes the manifest with the base of a rewrite under a temporary name. If that fails, nothing has changed.
-    synchronized Manifest prepare(BaseRewrite done) throws IOException {
-        var increments = isComplete ? manifest.increments() : unlisted;
-        var next = manifest.rebased(
-                manifest.nextBase(prefix, done.isRdb()),
-                increments.subList(increments.indexOf(done.first()), increments.size()));
-        disk.replace(preparedManifest(), next.text());
+    synchronized Manifest prepareManifest(BaseRewrite rewrite) throws IOException {
+        var increments = isComplete ? manifest.increments() : unlistedIncrements;
+        var next = manifest.withNewBase(
+                manifest.nextBase(fileNamePrefix, rewrite.isRdb()),
+                increments.subList(increments.indexOf(rewrite.firstIncrement()), increments.size()));
+        disk.replaceAtomically(preparedManifestPath(), next.toFileText());
         return next;
     }
 
     /// Makes the base of a rewrite valid, with the increments after it, and deletes the files before it. Needs no
     /// free inode.
     ///
-    /// @param next the result of [#prepare(BaseRewrite)]
-    synchronized void install(BaseRewrite done, Manifest next) throws IOException {
-        disk.rename(done.path(), pathOf(Objects.requireNonNull(next.base())));
+    /// @param next the result of [#prepareManifest(BaseRewrite)]
+    synchronized void installBase(BaseRewrite rewrite, Manifest next) throws IOException {
+        disk.rename(rewrite.temporaryPath(), pathOf(Objects.requireNonNull(next.base())));
         if (!isComplete) {
-            deleteUnlisted(unlisted.indexOf(done.first()));
-            for (var entry : unlisted) {
+            deleteUnlistedIncrements(unlistedIncrements.indexOf(rewrite.firstIncrement()));
+            for (var entry : unlistedIncrements) {
                 disk.rename(temporaryPathOf(entry), pathOf(entry));
             }
-            unlisted.clear();
+            unlistedIncrements.clear();
         }
         disk.syncDirectory(directory);
-        disk.rename(preparedManifest(), directory.resolve(Manifest.nameFor(prefix)));
+        disk.rename(preparedManifestPath(), directory.resolve(Manifest.fileNameFor(fileNamePrefix)));
         disk.syncDirectory(directory);
         isComplete = true;
-        manifest = next.withoutHistory(disk, directory, prefix);
-        closedBytes.set(done.bytes()
+        manifest = next.deleteHistoryFiles(disk, directory, fileNamePrefix);
+        closedFileBytes.set(rewrite.writtenBytes()
                 + bytesOf(next.increments().subList(0, next.increments().size() - 1)));
     }
 
-    /// Completes an [installation][#install] of the first base that a crash has interrupted. There is no earlier
-    /// manifest then, so the files would be refused.
+    /// Completes an [installation][#installBase] of the first base that a crash has interrupted. There is no
+    /// earlier manifest then, so the files would be refused.
     synchronized void completeFirstInstall() throws IOException {
-        var valid = directory.resolve(Manifest.nameFor(prefix));
-        if (disk.exists(valid) || !disk.exists(preparedManifest())) {
+        var valid = directory.resolve(Manifest.fileNameFor(fileNamePrefix));
+        if (disk.exists(valid) || !disk.exists(preparedManifestPath())) {
             return;
         }
-        var next = Manifest.readFile(disk, preparedManifest(), prefix, true);
+        var next = Manifest.readFile(disk, preparedManifestPath(), fileNamePrefix, true);
         if (next.base() == null || !disk.exists(pathOf(next.base()))) {
             return;
         }
@@ -169,13 +170,13 @@ final class AofDirectory {
             }
         }
         disk.syncDirectory(directory);
-        disk.rename(preparedManifest(), valid);
+        disk.rename(preparedManifestPath(), valid);
         disk.syncDirectory(directory);
     }
 
     /// While it is written, its name has the temporary prefix twice.
-    private Path preparedManifest() {
-        return directory.resolve(Manifest.TEMPORARY + Manifest.nameFor(prefix) + ".next");
+    private Path preparedManifestPath() {
+        return directory.resolve(Manifest.TEMPORARY_PREFIX + Manifest.fileNameFor(fileNamePrefix) + ".next");
     }
 
     private long bytesOf(List<Manifest.Entry> entries) throws IOException {
@@ -191,11 +192,11 @@ final class AofDirectory {
     }
 
     Path temporaryPathOf(Manifest.Entry entry) {
-        return directory.resolve(Manifest.TEMPORARY + entry.name());
+        return directory.resolve(Manifest.TEMPORARY_PREFIX + entry.name());
     }
 
     /// @param offset the journal position at which the base ends
-    Path temporaryBase(long offset) {
-        return directory.resolve(Manifest.TEMPORARY + prefix + "." + offset + ".base.aof");
+    Path temporaryBasePath(long offset) {
+        return directory.resolve(Manifest.TEMPORARY_PREFIX + fileNamePrefix + "." + offset + ".base.aof");
     }
 }

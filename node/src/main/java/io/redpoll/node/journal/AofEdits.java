@@ -13,70 +13,74 @@ import java.util.List;
 /// An accepted file is not changed. It gets a second file, `NAME.accepted`, with its length and checksum, so any
 /// further change is refused again.
 public final class AofEdits {
-    private static final String SUFFIX = ".accepted";
+    private static final String ACCEPTED_SUFFIX = ".accepted";
 
     private AofEdits() {}
 
     /// Accepts the log as it is now. No node may be using it.
     ///
-    /// @param base reads the snapshot at the beginning of the log, if there is one
+    /// @param baseSink reads the snapshot at the beginning of the log, if there is one
     /// @return the files that had changed; empty if none had
     /// @throws JournalException if nothing was accepted, because the files cannot be read as commands
-    public static List<Path> accept(JournalConfig config, Disk disk, CommandSink base) throws IOException {
-        var manifest = Manifest.readEdited(disk, config.path(), config.appendFile());
-        var walk = new AofWalk(disk, config, manifest, AofWalk.visitorFor(base)).acceptingChanges();
+    public static List<Path> accept(JournalConfig config, Disk disk, CommandSink baseSink) throws IOException {
+        var manifest = Manifest.readIgnoringChecksum(disk, config.appendDirectoryPath(), config.appendFileName());
+        var walk = new AofWalk(disk, config, manifest, AofWalk.visitorFor(baseSink)).acceptingChanges();
         walk.run();
         var accepted = new ArrayList<>(walk.changedFiles());
         for (var file : accepted) {
             markAccepted(disk, file);
         }
         try {
-            Manifest.read(disk, config.path(), config.appendFile());
+            Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
         } catch (JournalException wrongChecksum) {
-            manifest.save(disk, config.path(), config.appendFile());
-            accepted.add(config.path().resolve(Manifest.nameFor(config.appendFile())));
+            manifest.save(disk, config.appendDirectoryPath(), config.appendFileName());
+            accepted.add(config.appendDirectoryPath().resolve(Manifest.fileNameFor(config.appendFileName())));
         }
         return accepted;
     }
 
     static void markAccepted(Disk disk, Path file) throws IOException {
-        disk.replace(markOf(file), describe(disk, file));
+        disk.replaceAtomically(acceptedMarkerPath(file), sizeAndCrcLine(disk, file));
     }
 
     static boolean isAccepted(Disk disk, Path file) throws IOException {
-        return disk.exists(markOf(file)) && disk.readText(markOf(file)).equals(describe(disk, file));
+        return disk.exists(acceptedMarkerPath(file))
+                && disk.readText(acceptedMarkerPath(file)).equals(sizeAndCrcLine(disk, file));
     }
 
     /// Called when a file of the log is deleted.
-    static void forget(Disk disk, Path file) throws IOException {
-        if (disk.exists(markOf(file))) {
-            disk.delete(markOf(file));
+    static void deleteAcceptedMarker(Disk disk, Path file) throws IOException {
+        if (disk.exists(acceptedMarkerPath(file))) {
+            disk.delete(acceptedMarkerPath(file));
         }
     }
 
-    private static Path markOf(Path file) {
-        return file.resolveSibling(file.getFileName() + SUFFIX);
+    private static Path acceptedMarkerPath(Path file) {
+        return file.resolveSibling(file.getFileName() + ACCEPTED_SUFFIX);
     }
 
-    private static String describe(Disk disk, Path file) throws IOException {
+    private static String sizeAndCrcLine(Disk disk, Path file) throws IOException {
         try (var arena = Arena.ofConfined()) {
             var bytes = disk.map(file, arena);
             int crc = new AnnotationChecksum()
-                    .after(0)
+                    .startAfter(0)
                     .add(bytes.address(), bytes.byteSize())
                     .value();
-            return "bytes=" + bytes.byteSize() + " crc=" + AnnotationChecksum.digits(crc) + "\n";
+            return "bytes=" + bytes.byteSize() + " crc=" + AnnotationChecksum.toHex(crc) + "\n";
         }
     }
 
     /// What an operator can do about a file that is refused.
-    static String remedy(Path directory, String prefix) {
+    static String repairAdvice(Path directory, String prefix) {
         return "Restore it from a copy, or let the node copy its data from another node. If you edited it on purpose, correct any invalid syntax and run `%s`."
                 .formatted(command(directory, prefix));
     }
 
     static String command(Path directory, String prefix) {
         return "cluster-cli aof accept "
-                + directory.resolve(Manifest.nameFor(prefix)).toAbsolutePath().normalize();
+                + directory
+                        .resolve(Manifest.fileNameFor(prefix))
+                        .toAbsolutePath()
+                        .normalize();
     }
 }

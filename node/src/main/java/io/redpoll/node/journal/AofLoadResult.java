@@ -4,26 +4,26 @@ import java.util.List;
 
 /// What [AofLoader] found.
 ///
-/// @param found false if there was no file at all, as on a new node
-/// @param end the position after the last record; the journal continues there
+/// @param hasFiles false if there was no file at all, as on a new node
+/// @param endPosition the position after the last record; the journal continues there
 /// @param epochs the epochs of the loaded history; empty if `edited`
-/// @param edited whether the files were edited or written by another server. They can be loaded, but their positions
+/// @param isEdited whether the files were edited or written by another server. They can be loaded, but their positions
 ///     mean nothing to other nodes: a replica asks for a full resynchronization, a master begins a new epoch
 ///     (newer than `lastEpoch`), and both rewrite the file
-/// @param outdated whether the node has run with `appendonly no` since the last record
+/// @param isOutdated whether the node has run with `appendonly no` since the last record
 /// @param lastEpoch the newest epoch in the files, `edited` or not; 0 for none
-/// @param commands the number of commands that were passed to the sink
+/// @param commandCount the number of commands that were passed to the sink
 /// @param truncatedBytes how many bytes of an incomplete record were cut off
 /// @param warnings messages to log, each naming a file and a byte offset
 /// @param files the files that the writer continues
 public record AofLoadResult(
-        boolean found,
-        long end,
+        boolean hasFiles,
+        long endPosition,
         EpochTable epochs,
-        boolean edited,
-        boolean outdated,
+        boolean isEdited,
+        boolean isOutdated,
         long lastEpoch,
-        long commands,
+        long commandCount,
         long truncatedBytes,
         List<String> warnings,
         Files files) {
@@ -31,13 +31,22 @@ public record AofLoadResult(
     /// The same files as if another server had written them.
     public AofLoadResult withoutHistory() {
         return new AofLoadResult(
-                found, end, EpochTable.EMPTY, true, outdated, 0, commands, truncatedBytes, warnings, files);
+                hasFiles,
+                endPosition,
+                EpochTable.EMPTY,
+                true,
+                isOutdated,
+                0,
+                commandCount,
+                truncatedBytes,
+                warnings,
+                files);
     }
 
     /// The state of the files after loading; used only by [AofWriter].
     ///
     /// @param manifest empty if there is no manifest file
-    /// @param crc the checksum of the last annotation in the last increment
+    /// @param lastCrc the checksum of the last annotation in the last increment
     /// @param mayAppend whether the last increment can be continued; otherwise a new one is needed
-    public record Files(Manifest manifest, int crc, boolean mayAppend) {}
+    public record Files(Manifest manifest, int lastCrc, boolean mayAppend) {}
 }

@@ -25,7 +25,7 @@ public final class AofLoader {
     ///
     /// @throws JournalException if the files must not be used as they are
     public AofLoadResult load(CommandSink sink) throws IOException {
-        var manifest = Manifest.read(disk, config.path(), config.appendFile());
+        var manifest = Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
         if (manifest.isEmpty()) {
             requireNoDataFiles();
             return new AofLoadResult(
@@ -43,28 +43,28 @@ public final class AofLoader {
         var walk = new AofWalk(disk, config, manifest, AofWalk.visitorFor(sink));
         walk.run();
         var foreignChange = walk.firstForeignChange();
-        if (foreignChange != null && config.verify() == Verify.STRICT) {
+        if (foreignChange != null && config.verifyMode() == Verify.STRICT) {
             throw new JournalException(
                     "%s. With aof-verify strict such files are refused: restore the file from a copy, or start once with aof-verify lenient."
                             .formatted(foreignChange));
         }
         var warnings = new ArrayList<String>();
         walk.warnings().forEach(warning -> warnings.add(warning + ", and is loaded as it is"));
-        int crc = walk.crc();
+        int crc = walk.lastCrc();
         long truncatedBytes = 0;
         var mark = new OutdatedMark(config, disk);
-        boolean outdated = mark.isSet(manifest);
-        var torn = walk.torn();
+        boolean outdated = mark.appliesTo(manifest);
+        var torn = walk.tornTail();
         if (torn != null) {
-            warnings.add(repair(torn));
+            warnings.add(truncateTornTail(torn));
             if (walk.changedFiles().contains(torn.path())) {
                 AofEdits.markAccepted(disk, torn.path());
             }
             if (outdated) {
-                mark.set(mark.shardId());
+                mark.write(mark.readShardId());
             }
             crc = torn.crc();
-            truncatedBytes = torn.bytes();
+            truncatedBytes = torn.tornBytes();
         }
         boolean edited = walk.isEdited();
         return new AofLoadResult(
@@ -74,44 +74,44 @@ public final class AofLoader {
                 edited,
                 outdated,
                 walk.lastEpoch(),
-                walk.commands(),
+                walk.commandCount(),
                 truncatedBytes,
                 List.copyOf(warnings),
                 new AofLoadResult.Files(manifest, crc, !edited && walk.hasOurAnnotations()));
     }
 
-    private String repair(AofWalk.Torn torn) throws IOException {
-        if (!config.loadTruncated()) {
+    private String truncateTornTail(AofWalk.Torn torn) throws IOException {
+        if (!config.loadsTruncatedFile()) {
             throw new JournalException(
                     "%s was not written to its end: byte %d begins a record or batch that is not complete. Set aof-load-truncated yes to cut off the last %d bytes, or repair a copy with redis-check-aof --fix."
-                            .formatted(torn.path(), torn.keep(), torn.bytes()));
+                            .formatted(torn.path(), torn.validBytes(), torn.tornBytes()));
         }
-        disk.truncate(torn.path(), torn.keep(), torn.cutLine());
+        disk.truncateAndAppend(torn.path(), torn.validBytes(), torn.cutLine());
         return "%s was not written to its end: cut off %d bytes from byte %d on"
-                .formatted(torn.path(), torn.bytes(), torn.keep());
+                .formatted(torn.path(), torn.tornBytes(), torn.validBytes());
     }
 
     /// Refuses to start if there are data files but no manifest: the node would start empty, and the data would be
     /// lost.
     void requireNoDataFiles() throws IOException {
-        if (!disk.exists(config.path())) {
+        if (!disk.exists(config.appendDirectoryPath())) {
             return;
         }
-        for (var name : disk.list(config.path())) {
-            var path = config.path().resolve(name);
-            if (name.startsWith(config.appendFile() + ".")
+        for (var name : disk.list(config.appendDirectoryPath())) {
+            var path = config.appendDirectoryPath().resolve(name);
+            if (name.startsWith(config.appendFileName() + ".")
                     && (name.endsWith(".aof") || name.endsWith(".rdb"))
-                    && holdsCommands(path)) {
+                    && containsCommands(path)) {
                 throw new JournalException(
                         "%s holds data, but there is no manifest %s that names it. Restore the manifest, or move the file away."
-                                .formatted(path, Manifest.nameFor(config.appendFile())));
+                                .formatted(path, Manifest.fileNameFor(config.appendFileName())));
             }
         }
     }
 
     /// Whether a file contains anything besides comments. A file has only comments if the power failed after it was
     /// created and before the manifest listed it.
-    private boolean holdsCommands(Path path) throws IOException {
+    private boolean containsCommands(Path path) throws IOException {
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(path, arena);
             boolean lineBegins = true;

@@ -35,58 +35,58 @@ public final class AofRollback {
     /// @return the file with the removed records, or null if the log ends at `offset`
     /// @throws JournalException if nothing was changed, because the position is not a record boundary or lies
     ///     before the increments, or because the files were edited and their positions are meaningless
-    public @Nullable Path cut(long offset) throws IOException {
-        var manifest = Manifest.read(disk, config.path(), config.appendFile());
-        var search = CutSearch.at(offset, IGNORING_SINK);
+    public @Nullable Path truncateAt(long offset) throws IOException {
+        var manifest = Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
+        var search = CutSearch.atPosition(offset, IGNORING_SINK);
         var walk = new AofWalk(disk, config, manifest, search);
         walk.run();
-        if (walk.torn() != null || walk.isEdited()) {
+        if (walk.tornTail() != null || walk.isEdited()) {
             throw new JournalException("%s was edited or not written to its end: it was not truncated at position %d"
-                    .formatted(config.path(), offset));
+                    .formatted(config.appendDirectoryPath(), offset));
         }
         if (offset == walk.position()) {
             return null;
         }
-        var place = search.place();
+        var place = search.cutPlace();
         if (place == null) {
             throw new JournalException("%s has no record that begins at position %d: the file was not truncated"
-                    .formatted(config.path(), offset));
+                    .formatted(config.appendDirectoryPath(), offset));
         }
         var saved = config.directory()
                 .resolve("cut-%d-%d-%d.aof".formatted(walk.epochs().epochAt(offset), offset, walk.position()));
-        save(saved, manifest, place);
-        remove(manifest, place);
+        saveRemovedRecords(saved, manifest, place);
+        truncateFiles(manifest, place);
         return saved;
     }
 
-    private void save(Path saved, Manifest manifest, CutSearch.Place place) throws IOException {
-        var fresh = saved.resolveSibling(Manifest.TEMPORARY + saved.getFileName());
-        disk.delete(fresh);
-        try (var out = disk.append(fresh)) {
+    private void saveRemovedRecords(Path saved, Manifest manifest, CutSearch.Place place) throws IOException {
+        var temporaryPath = saved.resolveSibling(Manifest.TEMPORARY_PREFIX + saved.getFileName());
+        disk.delete(temporaryPath);
+        try (var out = disk.append(temporaryPath)) {
             var db = Integer.toString(place.db());
             out.writeAll("*2\r\n$6\r\nSELECT\r\n$%d\r\n%s\r\n".formatted(db.length(), db));
             int first = manifest.increments().indexOf(place.file());
             for (var entry :
                     manifest.increments().subList(first, manifest.increments().size())) {
-                long from = entry.equals(place.file()) ? place.at() : 0;
-                disk.copy(config.path().resolve(entry.name()), from, Long.MAX_VALUE, out);
+                long from = entry.equals(place.file()) ? place.fileOffset() : 0;
+                disk.copy(config.appendDirectoryPath().resolve(entry.name()), from, Long.MAX_VALUE, out);
             }
             out.sync();
         } catch (IOException e) {
-            disk.delete(fresh);
+            disk.delete(temporaryPath);
             throw e;
         }
-        disk.rename(fresh, saved);
+        disk.rename(temporaryPath, saved);
         disk.syncDirectory(config.directory());
     }
 
-    private void remove(Manifest manifest, CutSearch.Place place) throws IOException {
-        var shorter = manifest.upTo(place.file());
+    private void truncateFiles(Manifest manifest, CutSearch.Place place) throws IOException {
+        var shorter = manifest.upToIncrement(place.file());
         if (!shorter.history().isEmpty()) {
-            shorter.save(disk, config.path(), config.appendFile());
-            var ignored = shorter.withoutHistory(disk, config.path(), config.appendFile());
+            shorter.save(disk, config.appendDirectoryPath(), config.appendFileName());
+            var ignored = shorter.deleteHistoryFiles(disk, config.appendDirectoryPath(), config.appendFileName());
         }
-        var path = config.path().resolve(place.file().name());
-        disk.truncate(path, place.keep(), place.cutLine());
+        var path = config.appendDirectoryPath().resolve(place.file().name());
+        disk.truncateAndAppend(path, place.keptBytes(), place.cutLine());
     }
 }

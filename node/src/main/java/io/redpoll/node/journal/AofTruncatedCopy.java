@@ -9,40 +9,40 @@ import java.util.List;
 /// Copies the log up to some position into another directory, to recover the data from before a mistake or before
 /// damage. The log itself is only read; no node may be writing it.
 public final class AofTruncatedCopy {
-    private final JournalConfig from;
-    private final JournalConfig to;
+    private final JournalConfig sourceConfig;
+    private final JournalConfig targetConfig;
     private final Disk disk;
-    private final CommandSink base;
+    private final CommandSink baseSink;
 
     /// Prepares a copy; does no I/O yet.
     ///
-    /// @param to the destination; its data directory must be empty or missing
-    /// @param base reads the snapshot at the beginning of the log, if there is one; it receives no commands
-    public AofTruncatedCopy(JournalConfig from, JournalConfig to, Disk disk, CommandSink base) {
-        this.from = from;
-        this.to = to;
+    /// @param targetConfig the destination; its data directory must be empty or missing
+    /// @param baseSink reads the snapshot at the beginning of the log, if there is one; it receives no commands
+    public AofTruncatedCopy(JournalConfig sourceConfig, JournalConfig targetConfig, Disk disk, CommandSink baseSink) {
+        this.sourceConfig = sourceConfig;
+        this.targetConfig = targetConfig;
         this.disk = disk;
-        this.base = base;
+        this.baseSink = baseSink;
     }
 
     /// The result of a copy.
     ///
-    /// @param end the position of the first record that was left out, or the end of the log
+    /// @param endPosition the position of the first record that was left out, or the end of the log
     /// @param isWhole whether nothing was left out
-    /// @param commands the number of commands that were copied after the snapshot
-    public record Made(long end, boolean isWhole, long commands) {}
+    /// @param commandCount the number of commands that were copied after the snapshot
+    public record Made(long endPosition, boolean isWhole, long commandCount) {}
 
     /// Copies everything before a position.
     ///
     /// @param offset a record's boundary. Damage after the batch that contains it does not matter
     /// @throws JournalException if nothing was copied, because there is no such boundary, or because data before it
     ///     is damaged or edited
-    public Made upTo(long offset) throws IOException {
-        var search = CutSearch.atIgnoringLaterDamage(offset, base);
-        var walk = walk(search);
-        if (search.place() == null && walk.position() != offset) {
-            throw new JournalException(
-                    "%s has no record that begins at position %d: nothing is copied".formatted(from.path(), offset));
+    public Made copyUpToPosition(long offset) throws IOException {
+        var search = CutSearch.atIgnoringLaterDamage(offset, baseSink);
+        var walk = walkSourceLog(search);
+        if (search.cutPlace() == null && walk.position() != offset) {
+            throw new JournalException("%s has no record that begins at position %d: nothing is copied"
+                    .formatted(sourceConfig.appendDirectoryPath(), offset));
         }
         return copy(search, walk);
     }
@@ -53,19 +53,20 @@ public final class AofTruncatedCopy {
     /// @param second the time, in seconds since 1970
     /// @throws JournalException if nothing was copied: the log has no timestamps or begins later; the clock was set
     ///     back, so that the log passes this second more than once; or data before that point is damaged or edited
-    public Made upToSecond(long second) throws IOException {
-        var search = CutSearch.after(second, base);
-        var walk = walk(search);
-        if (search.firstSecond() < 0) {
+    public Made copyUpToSecond(long second) throws IOException {
+        var search = CutSearch.afterSecond(second, baseSink);
+        var walk = walkSourceLog(search);
+        if (search.firstTimestampSeconds() < 0) {
             throw new JournalException("%s does not say when its commands were run: aof-timestamp-enabled was not on"
-                    .formatted(from.path()));
+                    .formatted(sourceConfig.appendDirectoryPath()));
         }
-        if (search.place() != null) {
-            requireUniquePosition(second, search.place());
+        if (search.cutPlace() != null) {
+            requireUniquePosition(second, search.cutPlace());
         }
-        if (search.firstSecond() > second) {
+        if (search.firstTimestampSeconds() > second) {
             throw new JournalException("%s has timestamps only from %s on: there is no earlier time to stop at"
-                    .formatted(from.path(), Instant.ofEpochSecond(search.firstSecond())));
+                    .formatted(
+                            sourceConfig.appendDirectoryPath(), Instant.ofEpochSecond(search.firstTimestampSeconds())));
         }
         return copy(search, walk);
     }
@@ -73,31 +74,34 @@ public final class AofTruncatedCopy {
     /// Throws if the log passes the given second more than once, because the clock was set back. Reads the rest of the
     /// log, up to any damage.
     private void requireUniquePosition(long second, CutSearch.Place first) throws IOException {
-        var increments = manifest().increments();
+        var increments = readSourceManifest().increments();
         var rest =
                 new Manifest(null, increments.subList(increments.indexOf(first.file()), increments.size()), List.of());
         var ends = new TimestampPositions(second);
-        var walk = new AofWalk(disk, from, rest, ends).acceptingChanges(); // it does not begin at position 0
+        var walk = new AofWalk(disk, sourceConfig, rest, ends).acceptingChanges(); // it does not begin at position 0
         try {
             walk.run();
         } catch (JournalException damaged) {
             // Damage after the first matching position does not matter.
         }
-        var found = ends.found();
-        if (!ends.isAfter()) {
+        var found = ends.foundPositions();
+        if (!ends.isPastLimit()) {
             found.add(walk.position() + " (the end)");
         }
         if (found.size() > 1) {
             throw new JournalException(
                     "The clock was set back while %s was written, so the log passes %s more than once. Use --at with one of these positions: %s"
-                            .formatted(from.path(), Instant.ofEpochSecond(second), String.join(", ", found)));
+                            .formatted(
+                                    sourceConfig.appendDirectoryPath(),
+                                    Instant.ofEpochSecond(second),
+                                    String.join(", ", found)));
         }
     }
 
-    private AofWalk walk(CutSearch search) throws IOException {
-        requireEmpty(to.directory());
-        requireEmpty(to.path());
-        var walk = new AofWalk(disk, from, manifest(), search);
+    private AofWalk walkSourceLog(CutSearch search) throws IOException {
+        requireEmpty(targetConfig.directory());
+        requireEmpty(targetConfig.appendDirectoryPath());
+        var walk = new AofWalk(disk, sourceConfig, readSourceManifest(), search);
         try {
             walk.run();
         } catch (JournalException e) {
@@ -108,8 +112,8 @@ public final class AofTruncatedCopy {
             throw new JournalException("%s It has no valid positions; redis-check-aof can truncate such files."
                     .formatted(walk.warnings().getFirst()));
         }
-        var torn = walk.torn();
-        if (torn != null && search.place() == null) {
+        var torn = walk.tornTail();
+        if (torn != null && search.cutPlace() == null) {
             throw new JournalException("%s was not written to its end. Everything before position %d is intact."
                     .formatted(torn.path(), walk.position()));
         }
@@ -122,38 +126,41 @@ public final class AofTruncatedCopy {
         }
     }
 
-    private Manifest manifest() throws IOException {
-        var manifest = Manifest.read(disk, from.path(), from.appendFile());
+    private Manifest readSourceManifest() throws IOException {
+        var manifest = Manifest.read(disk, sourceConfig.appendDirectoryPath(), sourceConfig.appendFileName());
         if (manifest.isEmpty()) {
-            throw new JournalException(
-                    "%s has no %s: there is no log".formatted(from.path(), Manifest.nameFor(from.appendFile())));
+            throw new JournalException("%s has no %s: there is no log"
+                    .formatted(
+                            sourceConfig.appendDirectoryPath(), Manifest.fileNameFor(sourceConfig.appendFileName())));
         }
         return manifest;
     }
 
     private Made copy(CutSearch search, AofWalk walk) throws IOException {
-        var place = search.place();
-        var all = manifest();
-        var kept = place == null ? all : all.upTo(place.file());
-        disk.createDirectories(to.path());
+        var place = search.cutPlace();
+        var all = readSourceManifest();
+        var kept = place == null ? all : all.upToIncrement(place.file());
+        disk.createDirectories(targetConfig.appendDirectoryPath());
         if (kept.base() != null) {
             copy(kept.base(), Long.MAX_VALUE, "");
         }
         for (var increment : kept.increments()) {
             if (place != null && increment.equals(place.file())) {
-                copy(increment, place.keep(), place.cutLine());
+                copy(increment, place.keptBytes(), place.cutLine());
             } else {
                 copy(increment, Long.MAX_VALUE, "");
             }
         }
-        disk.syncDirectory(to.path());
-        new Manifest(kept.base(), kept.increments(), List.of()).save(disk, to.path(), to.appendFile());
-        return new Made(place == null ? walk.position() : place.offset(), place == null, search.commands());
+        disk.syncDirectory(targetConfig.appendDirectoryPath());
+        new Manifest(kept.base(), kept.increments(), List.of())
+                .save(disk, targetConfig.appendDirectoryPath(), targetConfig.appendFileName());
+        return new Made(
+                place == null ? walk.position() : place.journalPosition(), place == null, search.keptCommandCount());
     }
 
     private void copy(Manifest.Entry file, long bytes, String lastLine) throws IOException {
-        try (var out = disk.append(to.path().resolve(file.name()))) {
-            disk.copy(from.path().resolve(file.name()), 0, bytes, out);
+        try (var out = disk.append(targetConfig.appendDirectoryPath().resolve(file.name()))) {
+            disk.copy(sourceConfig.appendDirectoryPath().resolve(file.name()), 0, bytes, out);
             out.writeAll(lastLine);
             out.sync();
         }

@@ -12,18 +12,18 @@ import org.jspecify.annotations.Nullable;
 /// The append-only file is converted as Redis 7 does it, so that either server can complete a conversion that the other
 /// began.
 public final class AofUpgrade {
-    private static final long FIRST = 1;
+    private static final long FIRST_SEQUENCE = 1;
 
     private final JournalConfig config;
     private final Disk disk;
-    private final Path rdb;
-    private @Nullable Path copy;
+    private final Path rdbPath;
+    private @Nullable Path copiedRdbPath;
 
-    /// @param rdb the RDB file that a server without `appendonly` loads
-    public AofUpgrade(JournalConfig config, Disk disk, Path rdb) {
+    /// @param rdbPath the RDB file that a server without `appendonly` loads
+    public AofUpgrade(JournalConfig config, Disk disk, Path rdbPath) {
         this.config = config;
         this.disk = disk;
-        this.rdb = rdb;
+        this.rdbPath = rdbPath;
     }
 
     /// Creates the base, if there is no log yet but an old append-only file or an RDB file exists.
@@ -31,49 +31,49 @@ public final class AofUpgrade {
     /// @return the old file that the base was made from; null if nothing was done
     /// @throws JournalException if there are files of a log, but no manifest
     public @Nullable Path run() throws IOException {
-        new AofDirectory(disk, config.path(), config.appendFile()).completeFirstInstall();
-        var manifest = Manifest.read(disk, config.path(), config.appendFile());
-        var old = config.directory().resolve(config.appendFile());
-        var moved = config.path().resolve(config.appendFile());
+        new AofDirectory(disk, config.appendDirectoryPath(), config.appendFileName()).completeFirstInstall();
+        var manifest = Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
+        var old = config.directory().resolve(config.appendFileName());
+        var moved = config.appendDirectoryPath().resolve(config.appendFileName());
         if (manifest.isEmpty() && disk.exists(old)) {
-            disk.createDirectories(config.path());
-            save(config.appendFile());
-        } else if (!isOnly(manifest, config.appendFile()) || disk.exists(moved) || !disk.exists(old)) {
-            return manifest.isEmpty() && disk.exists(rdb) ? copyRdb() : null;
+            disk.createDirectories(config.appendDirectoryPath());
+            saveManifestWithBase(config.appendFileName());
+        } else if (!listsOnlyBase(manifest, config.appendFileName()) || disk.exists(moved) || !disk.exists(old)) {
+            return manifest.isEmpty() && disk.exists(rdbPath) ? copyRdb() : null;
         }
         disk.rename(old, moved);
-        disk.syncDirectory(config.path());
+        disk.syncDirectory(config.appendDirectoryPath());
         disk.syncDirectory(config.directory());
         return old;
     }
 
-    private static boolean isOnly(Manifest manifest, String base) {
+    private static boolean listsOnlyBase(Manifest manifest, String base) {
         return manifest.base() != null
                 && manifest.base().name().equals(base)
                 && manifest.increments().isEmpty();
     }
 
-    private void save(String base) throws IOException {
-        new Manifest(new Manifest.Entry(base, FIRST), List.of(), List.of())
-                .save(disk, config.path(), config.appendFile());
+    private void saveManifestWithBase(String base) throws IOException {
+        new Manifest(new Manifest.Entry(base, FIRST_SEQUENCE), List.of(), List.of())
+                .save(disk, config.appendDirectoryPath(), config.appendFileName());
     }
 
     /// Copies the RDB file. The original stays, and the next snapshot replaces it.
     private Path copyRdb() throws IOException {
         new AofLoader(config, disk).requireNoDataFiles();
-        disk.createDirectories(config.path());
-        var to = config.path().resolve(rdb.getFileName());
+        disk.createDirectories(config.appendDirectoryPath());
+        var to = config.appendDirectoryPath().resolve(rdbPath.getFileName());
         disk.delete(to);
         try (var file = disk.append(to)) {
-            disk.copy(rdb, 0, Long.MAX_VALUE, file);
+            disk.copy(rdbPath, 0, Long.MAX_VALUE, file);
             file.sync();
         } catch (IOException failed) {
             linkRdb(to, failed);
         }
-        disk.syncDirectory(config.path());
-        save(to.getFileName().toString());
-        copy = to;
-        return rdb;
+        disk.syncDirectory(config.appendDirectoryPath());
+        saveManifestWithBase(to.getFileName().toString());
+        copiedRdbPath = to;
+        return rdbPath;
     }
 
     /// A link needs no room on the disk. It is the second choice, because an operator who overwrites the RDB file in
@@ -81,20 +81,20 @@ public final class AofUpgrade {
     private void linkRdb(Path to, IOException copyFailure) throws IOException {
         disk.delete(to);
         try {
-            disk.link(rdb, to);
+            disk.link(rdbPath, to);
         } catch (IOException linkFailure) {
             throw new IOException(
-                    "Cannot copy " + rdb + " to " + to + ": " + copyFailure.getMessage()
+                    "Cannot copy " + rdbPath + " to " + to + ": " + copyFailure.getMessage()
                             + ". Make room for it, or start with appendonly no",
                     linkFailure);
         }
     }
 
     /// Removes the copy of an RDB file that turned out to be unusable, so that the operator can replace the file.
-    public void undo() throws IOException {
-        if (copy != null) {
-            disk.delete(config.path().resolve(Manifest.nameFor(config.appendFile())));
-            disk.delete(copy);
+    public void undoRdbCopy() throws IOException {
+        if (copiedRdbPath != null) {
+            disk.delete(config.appendDirectoryPath().resolve(Manifest.fileNameFor(config.appendFileName())));
+            disk.delete(copiedRdbPath);
         }
     }
 }

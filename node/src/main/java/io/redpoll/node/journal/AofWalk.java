@@ -41,19 +41,20 @@ final class AofWalk {
 
     /// Matches the start of an RDB base that Redpoll wrote: the version, then our AUX field. The two dots match the
     /// length bytes of the field's name and value.
-    private static final Pattern RDB_MARK = Pattern.compile(
-            "^REDIS[0-9]{4}\\xfa." + Rewrite.MARK + ".offset=([0-9]{1,18}) epoch=([0-9]{1,18})", Pattern.DOTALL);
+    private static final Pattern RDB_HEADER_PATTERN = Pattern.compile(
+            "^REDIS[0-9]{4}\\xfa." + Rewrite.AUX_FIELD_NAME + ".offset=([0-9]{1,18}) epoch=([0-9]{1,18})",
+            Pattern.DOTALL);
 
-    private static final int RDB_MARK_BYTES_MAX = 128;
-    private static final String CUT_LINE = Annotation.MARK + Annotation.CUT + " ";
+    private static final int RDB_HEADER_BYTES_MAX = 128;
+    private static final String CUT_LINE_PREFIX = Annotation.LINE_PREFIX + Annotation.KIND_CUT + " ";
 
     /// Receives what the files contain.
     interface Visitor extends CommandSink {
         /// Called when a record begins at byte `at` of an increment.
-        default void recordBegins(AofWalk walk, Manifest.Entry file, long at) {}
+        default void onRecordStart(AofWalk walk, Manifest.Entry file, long at) {}
 
         /// Called with the time of the following commands, in seconds since 1970.
-        default void runAt(long second) {}
+        default void onTimestamp(long second) {}
 
         /// Whether to stop reading. Called between records.
         default boolean isDone(AofWalk walk) {
@@ -63,53 +64,53 @@ final class AofWalk {
 
     /// The end of a file that was not written completely.
     ///
-    /// @param keep number of valid bytes
-    /// @param bytes number of bytes after them
+    /// @param validBytes number of valid bytes
+    /// @param tornBytes number of bytes after them
     /// @param cutLine to be appended after the valid bytes; empty if none is needed
     /// @param crc checksum that the next annotation continues
-    record Torn(Path path, long keep, long bytes, String cutLine, int crc) {}
+    record Torn(Path path, long validBytes, long tornBytes, String cutLine, int crc) {}
 
     private final Disk disk;
     private final JournalConfig config;
     private final Manifest manifest;
     private final Visitor visitor;
-    private final AnnotationChecksum chain = new AnnotationChecksum();
+    private final AnnotationChecksum checksum = new AnnotationChecksum();
 
     private long position;
     private EpochTable epochs = EpochTable.EMPTY;
     private long lastEpoch;
-    private boolean edited;
+    private boolean isEdited;
     private @Nullable String firstForeignChange;
     private boolean acceptsChanges;
     private final Set<Path> changedFiles = new LinkedHashSet<>();
-    private long commands;
+    private long commandCount;
     private final List<String> warnings = new ArrayList<>();
-    private @Nullable Torn torn;
-    private int db;
+    private @Nullable Torn tornTail;
+    private int selectedDb;
 
     // The state of the file that is being read.
-    private Manifest.Entry file = new Manifest.Entry("", 0);
-    private Path path = Path.of("");
-    private long address;
-    private long size;
-    private boolean inBase;
+    private Manifest.Entry fileEntry = new Manifest.Entry("", 0);
+    private Path filePath = Path.of("");
+    private long fileAddress;
+    private long fileBytes;
+    private boolean isInBase;
     private boolean hasOurAnnotations;
-    private boolean complete;
-    private boolean unannounced;
+    private boolean isBaseComplete;
+    private boolean hasUnannouncedRecords;
 
     /// Whether it is an RDB file that [AofUpgrade] has made the base. A node without `appendonly` loads it as well.
     private boolean isCopiedRdb;
 
     // The state of the batch that is being read; `batch` is null outside a batch.
-    private @Nullable Annotation batch;
+    private @Nullable Annotation batchAnnotation;
 
-    private boolean hasRecords;
-    private int finished;
+    private boolean batchHasRecords;
+    private int verifiedBatchCount;
     private long verifiedEnd;
-    private int crcBefore;
-    private int crc;
-    private long lineAt;
-    private long bytesAt;
+    private int previousCrc;
+    private int lastCrc;
+    private long batchLineOffset;
+    private long batchContentOffset;
 
     AofWalk(Disk disk, JournalConfig config, Manifest manifest, Visitor visitor) {
         this.disk = disk;
@@ -126,69 +127,72 @@ final class AofWalk {
 
     void run() throws IOException {
         if (manifest.base() != null) {
-            inBase = true;
-            walk(manifest.base());
-            inBase = false;
+            isInBase = true;
+            readFile(manifest.base());
+            isInBase = false;
             verifiedEnd = position;
         }
         for (var increment : manifest.increments()) {
-            if (torn != null) {
-                throw corrupt(torn.keep(), "begins an incomplete record, but this is not the last file of the log");
+            if (tornTail != null) {
+                throw corruptionError(
+                        tornTail.validBytes(), "begins an incomplete record, but this is not the last file of the log");
             }
             if (visitor.isDone(this)) {
                 return;
             }
-            walk(increment);
+            readFile(increment);
         }
     }
 
-    private void walk(Manifest.Entry entry) throws IOException {
-        file = entry;
-        path = config.path().resolve(entry.name());
-        if (!disk.exists(path)) {
+    private void readFile(Manifest.Entry entry) throws IOException {
+        fileEntry = entry;
+        filePath = config.appendDirectoryPath().resolve(entry.name());
+        if (!disk.exists(filePath)) {
             throw new JournalException(
                     "%s is named in the manifest, but missing. Restore it from a copy or from another node."
-                            .formatted(path));
+                            .formatted(filePath));
         }
         hasOurAnnotations = false;
-        complete = false;
-        unannounced = false;
+        isBaseComplete = false;
+        hasUnannouncedRecords = false;
         isCopiedRdb = false;
-        batch = null;
-        crc = 0;
-        db = 0;
+        batchAnnotation = null;
+        lastCrc = 0;
+        selectedDb = 0;
         try (var arena = Arena.ofConfined()) {
-            var mapped = disk.map(path, arena);
-            address = mapped.address();
-            size = mapped.byteSize();
+            var mapped = disk.map(filePath, arena);
+            fileAddress = mapped.address();
+            fileBytes = mapped.byteSize();
             try {
-                records(isRdb() ? snapshot() : 0);
+                readRecords(isRdb() ? readRdbPreamble() : 0);
             } finally {
-                visitor.fileEnds();
+                visitor.onFileEnd();
             }
         }
     }
 
     private boolean isRdb() {
-        return (size >= 5 && Memory.getInt(address) == 0x49444552 && Memory.getByte(address + 4) == 'S')
-                || (size >= 6 && Memory.getInt(address) == 0x4b4c4156 && Memory.getShort(address + 4) == 0x5945);
+        return (fileBytes >= 5 && Memory.getInt(fileAddress) == 0x49444552 && Memory.getByte(fileAddress + 4) == 'S')
+                || (fileBytes >= 6
+                        && Memory.getInt(fileAddress) == 0x4b4c4156
+                        && Memory.getShort(fileAddress + 4) == 0x5945);
     }
 
     /// Reads a snapshot at the start of the file. Returns where the commands after it begin.
-    private long snapshot() throws IOException {
-        if (!inBase) {
-            throw corrupt(0, "begins an RDB file, which only a base may be");
+    private long readRdbPreamble() throws IOException {
+        if (!isInBase) {
+            throw corruptionError(0, "begins an RDB file, which only a base may be");
         }
         long end = readSnapshot();
-        isCopiedRdb = end == size && !file.name().startsWith(config.appendFile());
-        var mark = RDB_MARK.matcher(text(0, Math.min(size, RDB_MARK_BYTES_MAX)));
+        isCopiedRdb = end == fileBytes && !fileEntry.name().startsWith(config.appendFileName());
+        var mark = RDB_HEADER_PATTERN.matcher(textAt(0, Math.min(fileBytes, RDB_HEADER_BYTES_MAX)));
         if (mark.find()) {
             hasOurAnnotations = true;
-            complete = true; // the end of the snapshot was found
+            isBaseComplete = true; // the end of the snapshot was found
             position = Long.parseLong(mark.group(1));
             lastEpoch = Math.max(lastEpoch, Long.parseLong(mark.group(2)));
-            if (end < size) {
-                changed(end, "comes after the end of the RDB file");
+            if (end < fileBytes) {
+                refuseUnlessAccepted(end, "comes after the end of the RDB file");
             }
         }
         return end;
@@ -196,44 +200,46 @@ final class AofWalk {
 
     private long readSnapshot() throws IOException {
         try {
-            return visitor.snapshot(path, address, size);
+            return visitor.snapshot(filePath, fileAddress, fileBytes);
         } catch (IOException e) {
             if (manifest.increments().isEmpty()) {
                 throw e; // an RDB file that has only just become the base
             }
             throw new IOException(
                     "%s (`%s` accepts only edited commands. To load an RDB file that you edited on purpose, start once with rdbchecksum no.)"
-                            .formatted(e.getMessage(), AofEdits.command(config.path(), config.appendFile())),
+                            .formatted(
+                                    e.getMessage(),
+                                    AofEdits.command(config.appendDirectoryPath(), config.appendFileName())),
                     e);
         }
     }
 
-    private String text(long at, long length) {
-        return new String(new Slice().point(address + at, (int) length).toBytes(), StandardCharsets.ISO_8859_1);
+    private String textAt(long at, long length) {
+        return new String(new Slice().point(fileAddress + at, (int) length).toBytes(), StandardCharsets.ISO_8859_1);
     }
 
-    private void records(long from) throws IOException {
-        var cursor = new RespCursor(address, size, visitor::argumentsNeeded);
+    private void readRecords(long from) throws IOException {
+        var cursor = new RespCursor(fileAddress, fileBytes, visitor::argumentsNeeded);
         long at = from;
-        while (at < size && torn == null && !visitor.isDone(this)) {
-            at = Memory.getByte(address + at) == '#' ? comment(at) : record(cursor, at);
+        while (at < fileBytes && tornTail == null && !visitor.isDone(this)) {
+            at = Memory.getByte(fileAddress + at) == '#' ? readComment(at) : readRecord(cursor, at);
         }
-        if (torn == null && at == size) {
-            endOfFile();
+        if (tornTail == null && at == fileBytes) {
+            handleEndOfFile();
         }
     }
 
-    private long record(RespCursor cursor, long at) throws IOException {
-        long end = cursor.read(at);
+    private long readRecord(RespCursor cursor, long at) throws IOException {
+        long end = cursor.readCommand(at);
         if (end < 0) {
             return handleBrokenRecord(cursor, at, at, end);
         }
-        if (cursor.is("SELECT", 2)) {
-            select(cursor, at);
-        } else if (cursor.is("MULTI", 1)) {
-            return transaction(cursor, at, end);
+        if (cursor.isCommand("SELECT", 2)) {
+            applySelect(cursor, at);
+        } else if (cursor.isCommand("MULTI", 1)) {
+            return readTransaction(cursor, at, end);
         } else {
-            begins(at);
+            beginRecord(at);
             command(cursor, at);
             advancePosition(end - at);
         }
@@ -242,83 +248,83 @@ final class AofWalk {
 
     private void command(RespCursor cursor, long at) throws IOException {
         try {
-            visitor.command(db, cursor.arguments(), cursor.count());
+            visitor.command(selectedDb, cursor.arguments(), cursor.argumentCount());
         } catch (IllegalArgumentException e) {
             throw new JournalException(
                     "Cannot run a command of the append-only file %s, at byte %d: %s. The node does not start with a part of its data. If a module or a newer version wrote the command, start that version with the same modules. %s"
-                            .formatted(path, at, e.getMessage(), remedy()));
+                            .formatted(filePath, at, e.getMessage(), repairAdvice()));
         }
-        commands++;
+        commandCount++;
     }
 
-    private void begins(long at) {
-        if (!inBase) {
-            if (batch == null && !unannounced) {
-                unannounced = true;
-                edit(at, "begins records that no annotation announced");
+    private void beginRecord(long at) {
+        if (!isInBase) {
+            if (batchAnnotation == null && !hasUnannouncedRecords) {
+                hasUnannouncedRecords = true;
+                markEdited(at, "begins records that no annotation announced");
             }
-            visitor.recordBegins(this, file, at);
-            hasRecords = true;
+            visitor.onRecordStart(this, fileEntry, at);
+            batchHasRecords = true;
         }
     }
 
-    private void advancePosition(long payload) {
-        if (!inBase) {
-            position += Frame.sizeOf((int) payload);
+    private void advancePosition(long payloadBytes) {
+        if (!isInBase) {
+            position += Frame.sizeForPayload((int) payloadBytes);
         }
     }
 
-    private void select(RespCursor cursor, long at) throws IOException {
+    private void applySelect(RespCursor cursor, long at) throws IOException {
         var number = cursor.arguments()[1];
         if (!number.isLong() || number.toLong() < 0 || number.toLong() >= KeyspaceConfig.DATABASES_MAX) {
-            throw corrupt(at, "selects no database");
+            throw corruptionError(at, "selects no database");
         }
-        db = (int) number.toLong();
+        selectedDb = (int) number.toLong();
     }
 
     /// Finds the end of a transaction first, so that the visitor receives either all of it or nothing.
-    private long transaction(RespCursor cursor, long at, long first) throws IOException {
-        long last = first;
+    private long readTransaction(RespCursor cursor, long at, long bodyStart) throws IOException {
+        long last = bodyStart;
         while (true) {
-            if (last < size && Memory.getByte(address + last) == '#') {
+            if (last < fileBytes && Memory.getByte(fileAddress + last) == '#') {
                 long line = lineEnd(last);
                 if (line < 0) {
-                    return tear(at);
+                    return handleIncompleteTail(at);
                 }
                 last = line;
                 continue;
             }
-            long next = cursor.read(last);
+            long next = cursor.readCommand(last);
             if (next < 0) {
                 return handleBrokenRecord(cursor, at, last, next);
             }
-            if (cursor.is("EXEC", 1)) {
-                deliver(cursor, at, first, last);
+            if (cursor.isCommand("EXEC", 1)) {
+                deliverTransaction(cursor, at, bodyStart, last);
                 return next;
             }
             last = next;
         }
     }
 
-    private void deliver(RespCursor cursor, long at, long first, long last) throws IOException {
-        begins(at);
-        visitor.transactionBegins(db);
-        for (long next = first; next < last; ) {
-            if (Memory.getByte(address + next) == '#') {
+    private void deliverTransaction(RespCursor cursor, long at, long bodyStart, long bodyEnd) throws IOException {
+        beginRecord(at);
+        visitor.onTransactionStart(selectedDb);
+        for (long next = bodyStart; next < bodyEnd; ) {
+            if (Memory.getByte(fileAddress + next) == '#') {
                 next = lineEnd(next);
                 continue;
             }
             long command = next;
-            next = cursor.read(next);
-            if (cursor.is("SELECT", 2)) {
-                select(cursor, command);
+            next = cursor.readCommand(next);
+            if (cursor.isCommand("SELECT", 2)) {
+                applySelect(cursor, command);
             } else {
                 command(cursor, command);
             }
         }
-        visitor.transactionEnds();
-        if (last > first) {
-            advancePosition(last - first);
+        visitor.onTransactionEnd();
+        if (bodyEnd > bodyStart) {
+            advancePosition(bodyEnd - bodyStart);
         }
     }
 
@@ -328,326 +334,350 @@ final class AofWalk {
     /// @param command where the unreadable command of that record begins
     private long handleBrokenRecord(RespCursor cursor, long at, long command, long result) throws IOException {
         if (result == RespCursor.INCOMPLETE) {
-            return tear(at);
+            return handleIncompleteTail(at);
         }
-        if (!inBase && endsInZeros(command)) {
-            return tearZeros(at);
+        if (!isInBase && endsInZeros(command)) {
+            return handleZeroFilledTail(at);
         }
-        throw corrupt(cursor.errorAt(), "is not valid at this point of a command");
+        throw corruptionError(cursor.errorOffset(), "is not valid at this point of a command");
     }
 
     /// Whether the command is valid up to some byte, and the rest of the file is zeros. This happens if the file's new
     /// length reached the disk, but its last bytes did not.
     private boolean endsInZeros(long command) {
-        long end = zerosFrom();
-        return end < size && new RespCursor(address, end, _ -> 0).read(command) == RespCursor.INCOMPLETE;
+        long end = trailingZerosOffset();
+        return end < fileBytes
+                && new RespCursor(fileAddress, end, _ -> 0).readCommand(command) == RespCursor.INCOMPLETE;
     }
 
-    private long tearZeros(long at) throws IOException {
-        if (batch != null && at >= bytesAt + batch.number("bytes")) {
-            finish(at);
+    private long handleZeroFilledTail(long at) throws IOException {
+        if (batchAnnotation != null && at >= batchContentOffset + batchAnnotation.numberValue("bytes")) {
+            finishBatch(at);
         }
-        return tearAt(at);
+        return markTornAt(at);
     }
 
-    private long zerosFrom() {
-        long end = size;
-        while (end > 0 && Memory.getByte(address + end - 1) == 0) {
+    private long trailingZerosOffset() {
+        long end = fileBytes;
+        while (end > 0 && Memory.getByte(fileAddress + end - 1) == 0) {
             end--;
         }
         return end;
     }
 
     /// Treats the file as truncated, because the bytes from `at` on are not complete.
-    private long tear(long at) throws IOException {
-        if (batch != null) {
-            long announcedEnd = bytesAt + batch.number("bytes");
-            if (at < announcedEnd && announcedEnd <= size && !beginsCutLine(at)) {
-                throw corrupt(at, "begins a record that is longer than the bytes announced before it");
+    private long handleIncompleteTail(long at) throws IOException {
+        if (batchAnnotation != null) {
+            long announcedEnd = batchContentOffset + batchAnnotation.numberValue("bytes");
+            if (at < announcedEnd && announcedEnd <= fileBytes && !beginsCutLine(at)) {
+                throw corruptionError(at, "begins a record that is longer than the bytes announced before it");
             }
             if (at >= announcedEnd) {
-                finish(at);
+                finishBatch(at);
             }
         }
-        if (inBase && !hasOurAnnotations && manifest.increments().isEmpty()) {
-            edit(0, "begins a file without annotations"); // by Redis 6: such a file stays in use until it is converted
-        } else if (inBase) {
-            throw corrupt(at, "begins an incomplete record, but a base file is never truncated");
+        if (isInBase && !hasOurAnnotations && manifest.increments().isEmpty()) {
+            markEdited(
+                    0,
+                    "begins a file without annotations"); // by Redis 6: such a file stays in use until it is converted
+        } else if (isInBase) {
+            throw corruptionError(at, "begins an incomplete record, but a base file is never truncated");
         }
-        return tearAt(at);
+        return markTornAt(at);
     }
 
     /// Whether the file ends in the middle of a cut line: the power failed again while a torn end was being repaired.
     private boolean beginsCutLine(long at) {
-        for (int i = 0; i < CUT_LINE.length() && at + i < size; i++) {
-            if (Memory.getByte(address + at + i) != CUT_LINE.charAt(i)) {
-                return i > 0 && zerosFrom() <= at + i;
+        for (int i = 0; i < CUT_LINE_PREFIX.length() && at + i < fileBytes; i++) {
+            if (Memory.getByte(fileAddress + at + i) != CUT_LINE_PREFIX.charAt(i)) {
+                return i > 0 && trailingZerosOffset() <= at + i;
             }
         }
         return true;
     }
 
-    private long tearAt(long at) throws IOException {
-        if (batch != null && hidesCutLine(at)) {
-            changed(lineAt, "begins a batch that was cut off earlier, and whose records no longer end at the cut");
+    private long markTornAt(long at) throws IOException {
+        if (batchAnnotation != null && hidesCutLine(at)) {
+            refuseUnlessAccepted(
+                    batchLineOffset,
+                    "begins a batch that was cut off earlier, and whose records no longer end at the cut");
         }
-        torn = tornAt(at);
-        return size;
+        tornTail = describeTornTail(at);
+        return fileBytes;
     }
 
     /// Whether the batch has a cut line that was read as part of a record. A batch that was cut off announces bytes
     /// that are missing, so a damaged length in it would otherwise make all later batches look like one torn
     /// record.
     private boolean hidesCutLine(long tornAt) {
-        var prefix = Annotation.cutPrefix(crc);
-        for (long at = bytesAt; at + prefix.length() <= size; at++) {
+        var prefix = Annotation.cutLinePrefix(lastCrc);
+        for (long at = batchContentOffset; at + prefix.length() <= fileBytes; at++) {
             if (at != tornAt
-                    && Memory.getByte(address + at) == '#'
-                    && text(at, prefix.length()).equals(prefix)) {
+                    && Memory.getByte(fileAddress + at) == '#'
+                    && textAt(at, prefix.length()).equals(prefix)) {
                 return true;
             }
         }
         return false;
     }
 
-    private Torn tornAt(long at) {
-        if (batch == null) {
-            return new Torn(path, at, size - at, "", crc);
+    private Torn describeTornTail(long at) {
+        if (batchAnnotation == null) {
+            return new Torn(filePath, at, fileBytes - at, "", lastCrc);
         }
-        if (at == bytesAt) {
-            return new Torn(path, lineAt, size - lineAt, "", crcBefore);
+        if (at == batchContentOffset) {
+            return new Torn(filePath, batchLineOffset, fileBytes - batchLineOffset, "", previousCrc);
         }
-        return new Torn(path, at, size - at, cutLine(at), cutCrc(at));
+        return new Torn(filePath, at, fileBytes - at, cutLine(at), cutCrc(at));
     }
 
-    private void endOfFile() throws IOException {
-        var last = batch;
-        if (last != null && isInterrupted(last)) {
-            tearAt(size);
+    private void handleEndOfFile() throws IOException {
+        var last = batchAnnotation;
+        if (last != null && isLastBatchTorn(last)) {
+            markTornAt(fileBytes);
             return;
         }
-        finish(size);
-        if (inBase && hasOurAnnotations && !complete) {
-            changed(size, "is the end of the base, which has no last line");
+        finishBatch(fileBytes);
+        if (isInBase && hasOurAnnotations && !isBaseComplete) {
+            refuseUnlessAccepted(fileBytes, "is the end of the base, which has no last line");
         }
         if (!hasOurAnnotations && isCopiedRdb) {
-            distrustPositions(path + " is the copy of an RDB file, without annotations");
-        } else if (!hasOurAnnotations && !unannounced && size > 0) {
-            edit(0, "begins a file without annotations");
+            distrustPositions(filePath + " is the copy of an RDB file, without annotations");
+        } else if (!hasOurAnnotations && !hasUnannouncedRecords && fileBytes > 0) {
+            markEdited(0, "begins a file without annotations");
         }
     }
 
     /// Whether the last batch of the log lacks bytes. It does not if its checksum shows that only the announced number
     /// is wrong.
-    private boolean isInterrupted(Annotation last) {
-        long present = size - bytesAt;
-        if (present >= last.number("bytes")
-                || !file.equals(manifest.increments().getLast())) {
+    private boolean isLastBatchTorn(Annotation last) {
+        long present = fileBytes - batchContentOffset;
+        if (present >= last.numberValue("bytes")
+                || !fileEntry.equals(manifest.increments().getLast())) {
             return false;
         }
-        var line = Annotation.batch(last.number("offset"), last.number("epoch"), present);
-        return chain.after(crcBefore).add(line).add(address + bytesAt, present).value() != crc;
+        var line = Annotation.batchLineWithoutCrc(last.numberValue("offset"), last.numberValue("epoch"), present);
+        return checksum.startAfter(previousCrc)
+                        .add(line)
+                        .add(fileAddress + batchContentOffset, present)
+                        .value()
+                != lastCrc;
     }
 
     private long lineEnd(long at) {
-        long bound = Math.min(size, at + Annotation.LINE_BYTES_MAX);
+        long bound = Math.min(fileBytes, at + Annotation.LINE_BYTES_MAX);
         for (long next = at; next < bound; next++) {
-            if (Memory.getByte(address + next) == '\n') {
+            if (Memory.getByte(fileAddress + next) == '\n') {
                 return next + 1;
             }
         }
-        return bound == size ? RespCursor.INCOMPLETE : bound;
+        return bound == fileBytes ? RespCursor.INCOMPLETE : bound;
     }
 
-    private long comment(long at) throws IOException {
+    private long readComment(long at) throws IOException {
         long end = lineEnd(at);
         if (end == RespCursor.INCOMPLETE) {
-            return tear(at);
+            return handleIncompleteTail(at);
         }
-        if (Memory.getByte(address + end - 1) != '\n') {
-            if (!inBase && zerosFrom() < end) {
-                return tearZeros(at);
+        if (Memory.getByte(fileAddress + end - 1) != '\n') {
+            if (!isInBase && trailingZerosOffset() < end) {
+                return handleZeroFilledTail(at);
             }
-            throw corrupt(at, "begins a line of more than " + Annotation.LINE_BYTES_MAX + " bytes");
+            throw corruptionError(at, "begins a line of more than " + Annotation.LINE_BYTES_MAX + " bytes");
         }
-        var line = Annotation.parse(address + at, (int) (end - at));
+        var line = Annotation.parse(fileAddress + at, (int) (end - at));
         if (line == null) {
-            long second = Annotation.second(address + at, (int) (end - at));
+            long second = Annotation.parseTimestampSeconds(fileAddress + at, (int) (end - at));
             if (second >= 0) {
-                visitor.runAt(second);
-            } else if (hasOurAnnotations || Annotation.resemblesOurs(text(at, end - at))) {
-                changed(at, "begins an annotation that cannot be read");
+                visitor.onTimestamp(second);
+            } else if (hasOurAnnotations || Annotation.looksLikeAnnotation(textAt(at, end - at))) {
+                refuseUnlessAccepted(at, "begins an annotation that cannot be read");
             }
             // A file of another server may have any other comment.
             return end;
         }
         switch (line.kind()) {
-            case Annotation.BATCH -> begin(line, at, end);
-            case Annotation.CUT -> cut(line, at, end);
-            case Annotation.HISTORY -> history(line, at);
-            case Annotation.EPOCH -> epoch(line, at);
-            case Annotation.NOOP -> noop(line, at);
-            case Annotation.BASE -> base(line, at);
-            case Annotation.END -> end(line, at, end);
-            default -> changed(at, "has an annotation of an unknown kind");
+            case Annotation.KIND_BATCH -> begin(line, at, end);
+            case Annotation.KIND_CUT -> handleCutLine(line, at, end);
+            case Annotation.KIND_HISTORY -> handleHistoryLine(line, at);
+            case Annotation.KIND_EPOCH -> handleEpochLine(line, at);
+            case Annotation.KIND_NOOP -> handleNoopLine(line, at);
+            case Annotation.KIND_BASE -> handleBaseLine(line, at);
+            case Annotation.KIND_END -> handleEndLine(line, at, end);
+            default -> refuseUnlessAccepted(at, "has an annotation of an unknown kind");
         }
         return end;
     }
 
     private void begin(Annotation line, long at, long end) throws IOException {
-        finish(at);
+        finishBatch(at);
         if (visitor.isDone(this)) {
             return;
         }
-        long offset = line.number("offset");
-        if (inBase || line.crc() < 0 || offset < 0 || line.number("bytes") < 0 || line.number("epoch") < 0) {
-            throw corrupt(at, "begins an annotation that cannot be read");
+        long offset = line.numberValue("offset");
+        if (isInBase
+                || line.crc() < 0
+                || offset < 0
+                || line.numberValue("bytes") < 0
+                || line.numberValue("epoch") < 0) {
+            throw corruptionError(at, "begins an annotation that cannot be read");
         }
-        if (unannounced) {
-            changed(at, "begins a batch after bytes that no annotation announced");
-            unannounced = false;
+        if (hasUnannouncedRecords) {
+            refuseUnlessAccepted(at, "begins a batch after bytes that no annotation announced");
+            hasUnannouncedRecords = false;
         }
         if (offset != position) {
-            changed(at, "goes on at position " + offset + " where " + position + " was expected");
+            refuseUnlessAccepted(at, "goes on at position " + offset + " where " + position + " was expected");
             position = offset;
         }
         hasOurAnnotations = true;
-        batch = line;
-        hasRecords = false;
-        crcBefore = crc;
-        crc = (int) line.crc();
-        lineAt = at;
-        bytesAt = end;
-        lastEpoch = Math.max(lastEpoch, line.number("epoch"));
+        batchAnnotation = line;
+        batchHasRecords = false;
+        previousCrc = lastCrc;
+        lastCrc = (int) line.crc();
+        batchLineOffset = at;
+        batchContentOffset = end;
+        lastEpoch = Math.max(lastEpoch, line.numberValue("epoch"));
     }
 
     /// Checks the batch in progress, which ends here.
-    private void finish(long end) throws IOException {
-        var line = batch;
+    private void finishBatch(long end) throws IOException {
+        var line = batchAnnotation;
         if (line == null) {
             return;
         }
-        batch = null;
-        long announced = line.number("bytes");
-        if (end - bytesAt < announced) {
-            changed(lineAt, "announces " + announced + " bytes, but " + (end - bytesAt) + " follow");
-        } else if (checksumUpTo(bytesAt + announced).value() != crc) {
-            changed(lineAt, "begins a batch of " + announced + " bytes that do not match its checksum");
-        } else if (end - bytesAt > announced) {
-            unannounced = true;
-            edit(bytesAt + announced, "begins records that no annotation announced");
+        batchAnnotation = null;
+        long announced = line.numberValue("bytes");
+        if (end - batchContentOffset < announced) {
+            refuseUnlessAccepted(
+                    batchLineOffset,
+                    "announces " + announced + " bytes, but " + (end - batchContentOffset) + " follow");
+        } else if (checksumUpTo(batchContentOffset + announced).value() != lastCrc) {
+            refuseUnlessAccepted(
+                    batchLineOffset, "begins a batch of " + announced + " bytes that do not match its checksum");
+        } else if (end - batchContentOffset > announced) {
+            hasUnannouncedRecords = true;
+            markEdited(batchContentOffset + announced, "begins records that no annotation announced");
         } else {
-            finished++;
+            verifiedBatchCount++;
             verifiedEnd = position;
         }
     }
 
     /// The checksum that the current batch would have if it ended at `end`.
     private AnnotationChecksum checksumUpTo(long end) {
-        long prefix = bytesAt - lineAt - Annotation.CRC_BYTES;
-        return chain.after(crcBefore).add(address + lineAt, prefix).add(address + bytesAt, end - bytesAt);
+        long prefix = batchContentOffset - batchLineOffset - Annotation.CRC_SUFFIX_BYTES;
+        return checksum.startAfter(previousCrc)
+                .add(fileAddress + batchLineOffset, prefix)
+                .add(fileAddress + batchContentOffset, end - batchContentOffset);
     }
 
     /// The annotation that marks the current batch as deliberately cut at `end`; empty outside a batch.
     String cutLine(long end) {
-        if (batch == null) {
+        if (batchAnnotation == null) {
             return "";
         }
-        return Annotation.cut(crc, position) + "crc=" + AnnotationChecksum.digits(cutCrc(end)) + "\r\n";
+        return Annotation.cutLineWithoutCrc(lastCrc, position) + "crc=" + AnnotationChecksum.toHex(cutCrc(end))
+                + "\r\n";
     }
 
     private int cutCrc(long end) {
-        return checksumUpTo(end).add(Annotation.cut(crc, position)).value();
+        return checksumUpTo(end)
+                .add(Annotation.cutLineWithoutCrc(lastCrc, position))
+                .value();
     }
 
-    private void cut(Annotation line, long at, long end) throws IOException {
-        if (batch == null || line.number("offset") != position) {
-            changed(at, "has a cut line, although no batch was cut off here");
+    private void handleCutLine(Annotation line, long at, long end) throws IOException {
+        if (batchAnnotation == null || line.numberValue("offset") != position) {
+            refuseUnlessAccepted(at, "has a cut line, although no batch was cut off here");
         } else if (line.crc()
                 != (checksumUpTo(at)
-                                .add(address + at, end - at - Annotation.CRC_BYTES)
+                                .add(fileAddress + at, end - at - Annotation.CRC_SUFFIX_BYTES)
                                 .value()
                         & 0xffffffffL)) {
-            changed(at, "has a cut line whose checksum does not match the bytes before it");
+            refuseUnlessAccepted(at, "has a cut line whose checksum does not match the bytes before it");
         }
-        batch = null;
-        crc = (int) line.crc();
+        batchAnnotation = null;
+        lastCrc = (int) line.crc();
     }
 
-    private void history(Annotation line, long at) {
-        addEpoch(line, at, line.number("offset") <= position);
+    private void handleHistoryLine(Annotation line, long at) {
+        addEpoch(line, at, line.numberValue("offset") <= position);
     }
 
-    private void epoch(Annotation line, long at) {
-        begins(at);
-        addEpoch(line, at, line.number("offset") == position);
+    private void handleEpochLine(Annotation line, long at) {
+        beginRecord(at);
+        addEpoch(line, at, line.numberValue("offset") == position);
         advancePosition(Long.BYTES + line.coordinator().getBytes(StandardCharsets.UTF_8).length);
     }
 
-    private void addEpoch(Annotation line, long at, boolean inPlace) {
-        var start = new EpochTable.Start(line.number("epoch"), line.number("offset"), line.coordinator());
+    private void addEpoch(Annotation line, long at, boolean isOffsetValid) {
+        var start = new EpochTable.Start(line.numberValue("epoch"), line.numberValue("offset"), line.coordinator());
         lastEpoch = Math.max(lastEpoch, start.epoch());
         if (epochs.starts().contains(start)) {
             return;
         }
         var last = epochs.last();
-        if (!inPlace
+        if (!isOffsetValid
                 || start.epoch() <= 0
-                || !epochs.follows(start.epoch(), start.coordinator())
+                || !epochs.canAppendEpoch(start.epoch(), start.coordinator())
                 || start.offset() < 0
                 || (last != null && start.offset() < last.offset())) {
-            distrustPositions("%s: byte %d names an epoch that does not follow the earlier ones".formatted(path, at));
+            distrustPositions(
+                    "%s: byte %d names an epoch that does not follow the earlier ones".formatted(filePath, at));
             return;
         }
-        epochs = epochs.with(start.epoch(), start.offset(), start.coordinator());
+        epochs = epochs.withEpoch(start.epoch(), start.offset(), start.coordinator());
     }
 
-    private void noop(Annotation line, long at) throws IOException {
-        begins(at);
-        long length = line.number("length");
-        if (line.number("offset") != position || length < 1 || length > Frame.PAYLOAD_BYTES_MAX) {
-            changed(at, "has a noop line with a wrong position or length");
+    private void handleNoopLine(Annotation line, long at) throws IOException {
+        beginRecord(at);
+        long length = line.numberValue("length");
+        if (line.numberValue("offset") != position || length < 1 || length > Frame.PAYLOAD_BYTES_MAX) {
+            refuseUnlessAccepted(at, "has a noop line with a wrong position or length");
         } else {
             advancePosition(length);
         }
     }
 
-    private void base(Annotation line, long at) throws IOException {
-        if (!inBase || at > 0 || line.number("offset") < 0) {
-            throw corrupt(at, "has a base's first line in the wrong place");
+    private void handleBaseLine(Annotation line, long at) throws IOException {
+        if (!isInBase || at > 0 || line.numberValue("offset") < 0) {
+            throw corruptionError(at, "has a base's first line in the wrong place");
         }
         hasOurAnnotations = true;
-        position = line.number("offset");
-        lastEpoch = Math.max(lastEpoch, line.number("epoch"));
+        position = line.numberValue("offset");
+        lastEpoch = Math.max(lastEpoch, line.numberValue("epoch"));
     }
 
-    private void end(Annotation line, long at, long end) throws IOException {
-        if (!inBase || line.crc() < 0) {
-            throw corrupt(at, "has a base's last line in the wrong place");
+    private void handleEndLine(Annotation line, long at, long end) throws IOException {
+        if (!isInBase || line.crc() < 0) {
+            throw corruptionError(at, "has a base's last line in the wrong place");
         }
-        complete = true;
+        isBaseComplete = true;
         int stated = (int) line.crc();
-        int found = chain.after(0).add(address, end - Annotation.CRC_BYTES).value();
-        if (end != size) {
-            changed(end, "comes after the last line");
-        } else if (line.number("bytes") != at) {
-            changed(at, "announces " + line.number("bytes") + " bytes, but " + at + " are there");
+        int found = checksum.startAfter(0)
+                .add(fileAddress, end - Annotation.CRC_SUFFIX_BYTES)
+                .value();
+        if (end != fileBytes) {
+            refuseUnlessAccepted(end, "comes after the last line");
+        } else if (line.numberValue("bytes") != at) {
+            refuseUnlessAccepted(at, "announces " + line.numberValue("bytes") + " bytes, but " + at + " are there");
         } else if (stated != found) {
-            changed(at, "has a checksum that does not match the bytes before it");
+            refuseUnlessAccepted(at, "has a checksum that does not match the bytes before it");
         }
     }
 
     /// Handles bytes that differ from what the annotations say: refuses the file, unless the operator has accepted it.
-    private void changed(long at, String what) throws IOException {
-        if (!acceptsChanges && !changedFiles.contains(path) && !AofEdits.isAccepted(disk, path)) {
-            throw corrupt(at, what);
+    private void refuseUnlessAccepted(long at, String problem) throws IOException {
+        if (!acceptsChanges && !changedFiles.contains(filePath) && !AofEdits.isAccepted(disk, filePath)) {
+            throw corruptionError(at, problem);
         }
-        changedFiles.add(path);
-        edit(at, what);
+        changedFiles.add(filePath);
+        markEdited(at, problem);
     }
 
-    private void edit(long at, String what) {
-        var warning = "%s: byte %d %s; it was edited, or written by another server".formatted(path, at, what);
+    private void markEdited(long at, String problem) {
+        var warning = "%s: byte %d %s; it was edited, or written by another server".formatted(filePath, at, problem);
         if (firstForeignChange == null) {
             firstForeignChange = warning;
         }
@@ -655,19 +685,19 @@ final class AofWalk {
     }
 
     private void distrustPositions(String warning) {
-        edited = true;
+        isEdited = true;
         if (warnings.size() < WARNINGS_MAX) {
             warnings.add(warning);
         }
     }
 
-    private JournalException corrupt(long at, String what) {
+    private JournalException corruptionError(long at, String problem) {
         return new JournalException("%s: byte %d %s. The file is damaged or was edited, so it is not loaded. %s"
-                .formatted(path, at, what, remedy()));
+                .formatted(filePath, at, problem, repairAdvice()));
     }
 
-    private String remedy() {
-        return AofEdits.remedy(config.path(), config.appendFile());
+    private String repairAdvice() {
+        return AofEdits.repairAdvice(config.appendDirectoryPath(), config.appendFileName());
     }
 
     /// The files that have changed since they were written, and are accepted.
@@ -680,8 +710,8 @@ final class AofWalk {
     }
 
     /// The number of batches that were read completely.
-    int finished() {
-        return finished;
+    int verifiedBatchCount() {
+        return verifiedBatchCount;
     }
 
     /// The position up to which every byte is known to be unchanged.
@@ -689,8 +719,8 @@ final class AofWalk {
         return verifiedEnd;
     }
 
-    int db() {
-        return db;
+    int selectedDb() {
+        return selectedDb;
     }
 
     EpochTable epochs() {
@@ -702,7 +732,7 @@ final class AofWalk {
     }
 
     boolean isEdited() {
-        return edited;
+        return isEdited;
     }
 
     /// Describes the first bytes that a person or another server has written; null if there are none.
@@ -711,8 +741,8 @@ final class AofWalk {
         return firstForeignChange;
     }
 
-    long commands() {
-        return commands;
+    long commandCount() {
+        return commandCount;
     }
 
     List<String> warnings() {
@@ -720,24 +750,24 @@ final class AofWalk {
     }
 
     @Nullable
-    Torn torn() {
-        return torn;
+    Torn tornTail() {
+        return tornTail;
     }
 
     /// Whether the last file has annotations of ours, so that it can be continued.
     boolean hasOurAnnotations() {
-        return hasOurAnnotations && !inBase;
+        return hasOurAnnotations && !isInBase;
     }
 
     /// The checksum that the next annotation of the last file continues.
-    int crc() {
-        return crc;
+    int lastCrc() {
+        return lastCrc;
     }
 
     /// The length that the file has if it is cut before the record at `at`. If the record is the first of its batch,
     /// the batch's annotation is removed, too.
     long lengthIfCutAt(long at) {
-        return batch != null && !hasRecords ? lineAt : at;
+        return batchAnnotation != null && !batchHasRecords ? batchLineOffset : at;
     }
 
     static Visitor visitorFor(CommandSink sink) {
@@ -758,18 +788,18 @@ final class AofWalk {
             }
 
             @Override
-            public void fileEnds() {
-                sink.fileEnds();
+            public void onFileEnd() {
+                sink.onFileEnd();
             }
 
             @Override
-            public void transactionBegins(int db) {
-                sink.transactionBegins(db);
+            public void onTransactionStart(int db) {
+                sink.onTransactionStart(db);
             }
 
             @Override
-            public void transactionEnds() {
-                sink.transactionEnds();
+            public void onTransactionEnd() {
+                sink.onTransactionEnd();
             }
         };
     }

@@ -29,19 +29,19 @@ import org.jspecify.annotations.Nullable;
 /// The writer's thread owns `current`, `batch` and `reader`. This object's monitor guards the rewrites. The class is
 /// long because writing, flushing and the switch to the next increment share that thread and its position.
 public final class AofWriter implements AutoCloseable {
-    private static final int BATCHES_AT_ONCE = 64;
+    private static final int BATCHES_PER_PASS_MAX = 64;
 
     /// Each failed rewrite leaves an increment. Beyond this number, a rewrite uses the current one if it has no
     /// records, so that attempts on a full disk do not use up its reserve.
     private static final int INCREMENTS_MAX = 8;
 
-    private static final long NAP_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /// No client has got a reply from a replica, so its file may be further behind.
-    private static final long REPLICA_NAP_NS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long REPLICA_POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private static final int NAPS_MAX = 100;
-    private static final long SLEEP_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final int IDLE_POLLS_MAX = 100;
+    private static final long UNSYNCED_SLEEP_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /// The longest sleep once everything is written and flushed.
     private static final long IDLE_SLEEP_NS = TimeUnit.SECONDS.toNanos(2);
@@ -52,78 +52,78 @@ public final class AofWriter implements AutoCloseable {
     private final Journal journal;
     private final Disk disk;
     private final Clock clock;
-    private final Consumer<IOException> fatal;
+    private final Consumer<IOException> onFatalError;
     private final Thread thread;
     private final AofDirectory files;
 
     private volatile JournalConfig config;
     private volatile Reader reader;
     private volatile @Nullable IOException failure;
-    private volatile boolean closing;
-    private volatile long closingAt;
+    private volatile boolean isClosing;
+    private volatile long closePosition;
     private volatile boolean isSwitchedOff;
 
     /// Whether the thread is in the middle of a batch for which the disk has no room.
-    private volatile boolean isWaitingForRoom;
+    private volatile boolean isWaitingForDiskSpace;
 
     // Used only by the writer's thread.
     private final AofBatch batch;
     private EpochTable epochs;
-    private long generation;
+    private long resetGeneration;
     private long position;
 
     /// The position at which `current` begins; -1 if it was reopened.
-    private long incrementBeganAt = -1;
+    private long incrementStartPosition = -1;
 
-    private CompletableFuture<?> forcing = CompletableFuture.completedFuture(null);
+    private CompletableFuture<?> backgroundSync = CompletableFuture.completedFuture(null);
     private long syncedAtNs = System.nanoTime();
-    private int naps;
+    private int idlePolls;
 
-    private volatile @Nullable IncrementalAofFile current;
+    private volatile @Nullable IncrementalAofFile currentIncrement;
 
     /// The position up to which the files are on disk. Written by the thread that flushes them.
-    private volatile long synced;
+    private volatile long syncedPosition;
 
     private volatile long baselineBytes;
 
     /// The latest rewrite, and the rewrite whose start position (its cut) the writer's thread has not reached yet.
     /// Written with this object's monitor held.
-    private volatile @Nullable BaseRewrite rewrite;
+    private volatile @Nullable BaseRewrite latestRewrite;
 
-    private volatile @Nullable BaseRewrite pending;
+    private volatile @Nullable BaseRewrite pendingRewrite;
 
     /// Starts a writer that appends to the loaded files, or creates the first files. Also activates the journal, which
-    /// must be at [AofLoadResult#end()], or ahead of it by records that are still in memory.
+    /// must be at [AofLoadResult#endPosition()], or ahead of it by records that are still in memory.
     ///
-    /// @param fatal called once if writing or flushing fails. Nothing is written after that, so the process must
-    ///     stop
+    /// @param onFatalError called once if writing or flushing fails. Nothing is written after that, so the process
+    ///     must stop
     public static AofWriter start(
             Journal journal,
             JournalConfig config,
             Disk disk,
             Clock clock,
             AofLoadResult loaded,
-            Consumer<IOException> fatal)
+            Consumer<IOException> onFatalError)
             throws IOException {
-        var writer = unstarted(journal, config, disk, clock, loaded, fatal);
+        var writer = createUnstarted(journal, config, disk, clock, loaded, onFatalError);
         writer.thread.start();
         return writer;
     }
 
-    /// Like [#start], but without a thread: the caller calls [#work()] instead.
-    public static AofWriter unstarted(
+    /// Like [#start], but without a thread: the caller calls [#writePendingRecords()] instead.
+    public static AofWriter createUnstarted(
             Journal journal,
             JournalConfig config,
             Disk disk,
             Clock clock,
             AofLoadResult loaded,
-            Consumer<IOException> fatal)
+            Consumer<IOException> onFatalError)
             throws IOException {
-        var writer = new AofWriter(journal, config, disk, clock, loaded.end(), loaded.epochs(), fatal);
+        var writer = new AofWriter(journal, config, disk, clock, loaded.endPosition(), loaded.epochs(), onFatalError);
         try {
-            writer.resume(loaded);
+            writer.resumeLoadedFiles(loaded);
         } catch (IOException e) {
-            writer.release();
+            writer.releaseResources();
             throw e;
         }
         return writer;
@@ -133,13 +133,14 @@ public final class AofWriter implements AutoCloseable {
     /// [#begin(boolean)]. The files are valid once that rewrite is committed; [FileProgress#durable()] stays 0
     /// until then.
     public static AofWriter startEmpty(
-            Journal journal, JournalConfig config, Disk disk, Clock clock, Consumer<IOException> fatal)
+            Journal journal, JournalConfig config, Disk disk, Clock clock, Consumer<IOException> onFatalError)
             throws IOException {
-        var writer = new AofWriter(journal, config, disk, clock, journal.publishedEnd(), journal.epochs(), fatal);
+        var writer =
+                new AofWriter(journal, config, disk, clock, journal.publishedEnd(), journal.epochs(), onFatalError);
         try {
-            writer.files.open(Manifest.read(disk, config.path(), config.appendFile()));
+            writer.files.open(Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName()));
         } catch (IOException e) {
-            writer.release();
+            writer.releaseResources();
             throw e;
         }
         writer.thread.start();
@@ -153,19 +154,19 @@ public final class AofWriter implements AutoCloseable {
             Clock clock,
             long position,
             EpochTable epochs,
-            Consumer<IOException> fatal)
+            Consumer<IOException> onFatalError)
             throws IOException {
         this.journal = journal;
         this.config = config;
         this.disk = disk;
         this.clock = clock;
-        this.files = new AofDirectory(disk, config.path(), config.appendFile());
-        this.fatal = fatal;
+        this.files = new AofDirectory(disk, config.appendDirectoryPath(), config.appendFileName());
+        this.onFatalError = onFatalError;
         this.position = position;
         this.epochs = epochs;
-        this.generation = journal.file().generation();
-        disk.createDirectories(config.path());
-        var opened = journal.reader(position, false);
+        this.resetGeneration = journal.file().resetGeneration();
+        disk.createDirectories(config.appendDirectoryPath());
+        var opened = journal.openReader(position, false);
         if (opened == null) {
             throw new IllegalStateException("the journal ends at %d, not at %d".formatted(journal.end(), position));
         }
@@ -173,21 +174,21 @@ public final class AofWriter implements AutoCloseable {
         this.batch = new AofBatch(epochs.epoch());
         this.thread = Thread.ofPlatform().name("aof").daemon(true).unstarted(this::run);
         journal.activate();
-        journal.file().writtenTo(position, generation);
+        journal.file().markWrittenTo(position, resetGeneration);
     }
 
-    private void resume(AofLoadResult loaded) throws IOException {
+    private void resumeLoadedFiles(AofLoadResult loaded) throws IOException {
         files.openComplete(loaded.files().manifest());
-        synced = position;
+        syncedPosition = position;
         if (loaded.files().mayAppend()) {
-            current = files.reopenLast(loaded.files().crc());
+            currentIncrement = files.reopenLast(loaded.files().lastCrc());
             batch.beginFile(position, epochs.epoch());
         } else {
             updateTimestamp();
-            current = addIncrement();
+            currentIncrement = addIncrement();
         }
-        baselineBytes = bytes();
-        journal.file().durableTo(position, generation);
+        baselineBytes = totalBytes();
+        journal.file().markDurableTo(position, resetGeneration);
     }
 
     /// Begins a rewrite at the journal's end. Called under all slot locks, so that the keyspace contains exactly the
@@ -200,44 +201,44 @@ public final class AofWriter implements AutoCloseable {
     /// @param asRdb whether to write the base as an RDB file
     /// @throws IllegalStateException while another rewrite is in progress
     public synchronized Rewrite begin(boolean asRdb) {
-        long now = journal.file().generation();
-        var running = rewrite;
+        long currentGeneration = journal.file().resetGeneration();
+        var running = latestRewrite;
         if (running != null && !running.isOver()) {
-            if (running.generation() == now) {
+            if (running.resetGeneration() == currentGeneration) {
                 throw new IllegalStateException("a rewrite is already under way");
             }
             running.supersede();
         }
         long offset = journal.publishedEnd();
-        boolean lost = reader.isLost() && !closing;
+        boolean lost = reader.isLost() && !isClosing;
         var begun = new BaseRewrite(
                 this,
                 disk,
-                files.temporaryBase(offset),
+                files.temporaryBasePath(offset),
                 asRdb,
                 offset,
                 journal.epochs().before(offset),
-                now,
-                lost ? journal.reader(offset, false) : null);
-        if (lost || closing) {
+                currentGeneration,
+                lost ? journal.openReader(offset, false) : null);
+        if (lost || isClosing) {
             closePendingReader();
         }
-        rewrite = begun;
-        pending = begun;
+        latestRewrite = begun;
+        pendingRewrite = begun;
         reader.wake();
         return begun;
     }
 
     /// Closes the reader that was opened after a reset, unless the writer's thread has taken it over.
     private synchronized void closePendingReader() {
-        var cut = pending;
-        if (cut != null && cut.reader() != null && cut.reader() != reader) {
-            cut.reader().close();
+        var cut = pendingRewrite;
+        if (cut != null && cut.replacementReader() != null && cut.replacementReader() != reader) {
+            cut.replacementReader().close();
         }
     }
 
     public boolean isRewriting() {
-        var last = rewrite;
+        var last = latestRewrite;
         return last != null && !last.isOver();
     }
 
@@ -257,21 +258,21 @@ public final class AofWriter implements AutoCloseable {
             return true;
         }
         var wanted = config;
-        long bytes = bytes();
-        long baseline = Math.max(1, baseBytes());
+        long bytes = totalBytes();
+        long baseline = Math.max(1, baselineBytes());
         return wanted.rewritePercentage() > 0
                 && bytes >= wanted.rewriteMinBytes()
                 && (bytes - baseline) / (double) baseline * 100 >= wanted.rewritePercentage();
     }
 
     /// `aof_current_size`: bytes of the base and all increments.
-    public long bytes() {
-        var increment = current;
-        return files.closedBytes() + (increment == null ? 0 : increment.bytes());
+    public long totalBytes() {
+        var increment = currentIncrement;
+        return files.closedFileBytes() + (increment == null ? 0 : increment.fileBytes());
     }
 
     /// `aof_base_size`: bytes after the last rewrite, or at the start.
-    public long baseBytes() {
+    public long baselineBytes() {
         return baselineBytes;
     }
 
@@ -295,10 +296,10 @@ public final class AofWriter implements AutoCloseable {
     ///
     /// @return false if the disk has no room for them, so that [#close()] would fail
     public boolean awaitWritten() {
-        while (journal.file().lag() > 0 && thread.isAlive() && !reader.isLost() && !isWaitingForRoom) {
-            LockSupport.parkNanos(NAP_NS);
+        while (journal.file().lagBytes() > 0 && thread.isAlive() && !reader.isLost() && !isWaitingForDiskSpace) {
+            LockSupport.parkNanos(POLL_INTERVAL_NS);
         }
-        return !isWaitingForRoom;
+        return !isWaitingForDiskSpace;
     }
 
     /// Writes and flushes everything that was appended before the call, and ends the thread.
@@ -306,8 +307,8 @@ public final class AofWriter implements AutoCloseable {
     /// @throws IOException if that failed
     @Override
     public void close() throws IOException {
-        closingAt = journal.end();
-        closing = true;
+        closePosition = journal.end();
+        isClosing = true;
         reader.wake();
         LockSupport.unpark(thread);
         if (thread.getState() == Thread.State.NEW) {
@@ -325,7 +326,7 @@ public final class AofWriter implements AutoCloseable {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
-        var last = rewrite;
+        var last = latestRewrite;
         if (last != null) {
             // Waits for a commit in progress, which fails if this call or the next writer deletes its files.
             synchronized (files) {
@@ -337,7 +338,7 @@ public final class AofWriter implements AutoCloseable {
             // Do not tell the journal that there is no file: replies that wait for durability must not be sent.
             throw error;
         }
-        journal.file().withoutFile();
+        journal.file().markNoFile();
     }
 
     /// Like [#close()], for files that nobody relies on any more: records for which the disk has no room are dropped.
@@ -348,46 +349,46 @@ public final class AofWriter implements AutoCloseable {
 
     /// Stops without writing or flushing anything more. Only for a writer that has no thread.
     public void kill() {
-        release();
+        releaseResources();
     }
 
     private void run() {
         try {
             while (!isDone()) {
-                pause(work());
+                waitForRecords(writePendingRecords());
             }
             if (failure == null) {
                 sync();
-                publish();
+                publishDurablePosition();
             }
         } catch (IOException e) {
             if (isSwitchedOff && e instanceof DiskFullException) {
-                forcing.join(); // closing the file would make it fail
+                backgroundSync.join(); // closing the file would make it fail
             } else {
                 fail(e);
             }
         } catch (RuntimeException | Error e) {
             fail(new IOException("the append-only file's writer failed", e));
         } finally {
-            release();
+            releaseResources();
         }
     }
 
     private void fail(IOException error) {
-        synchronized (fatal) {
+        synchronized (onFatalError) {
             if (failure != null) {
                 return;
             }
             failure = error;
         }
-        fatal.accept(error);
+        onFatalError.accept(error);
     }
 
-    private void release() {
+    private void releaseResources() {
         closePendingReader();
         reader.close();
-        batch.release();
-        var increment = current;
+        batch.freeBuffer();
+        var increment = currentIncrement;
         if (increment != null) {
             try {
                 increment.close();
@@ -400,60 +401,60 @@ public final class AofWriter implements AutoCloseable {
     }
 
     private boolean isDone() {
-        return failure != null || (closing && (reader.isLost() || reader.end() >= closingAt));
+        return failure != null || (isClosing && (reader.isLost() || reader.endPosition() >= closePosition));
     }
 
     /// Writes the pending records; returns whether there was anything to do.
-    public boolean work() throws IOException {
-        if (reader.isLost() && !followReset()) {
+    public boolean writePendingRecords() throws IOException {
+        if (reader.isLost() && !tryResumeAfterReset()) {
             return false;
         }
         updateTimestamp();
-        boolean any = drain();
+        boolean any = drainJournal();
         syncIfDue();
-        publish();
+        publishDurablePosition();
         return any;
     }
 
     /// Continues after a full resynchronization, when the journal starts at another position. The existing files
     /// stay valid until a new base is complete.
-    private boolean followReset() throws IOException {
+    private boolean tryResumeAfterReset() throws IOException {
         BaseRewrite cut;
         synchronized (this) {
-            cut = pending;
+            cut = pendingRewrite;
             if (cut == null
-                    || cut.reader() == null
-                    || cut.generation() != journal.file().generation()) {
+                    || cut.replacementReader() == null
+                    || cut.resetGeneration() != journal.file().resetGeneration()) {
                 return false;
             }
             files.markIncomplete(); // before the reader changes, see isComplete()
             reader.close();
-            reader = cut.reader();
+            reader = cut.replacementReader();
         }
         sync();
-        var old = current;
+        var old = currentIncrement;
         if (old != null) {
             old.close();
         }
-        files.deleteUnlisted();
-        current = null;
-        generation = cut.generation();
-        position = cut.offset();
+        files.deleteUnlistedIncrements();
+        currentIncrement = null;
+        resetGeneration = cut.resetGeneration();
+        position = cut.journalPosition();
         epochs = cut.epochs();
         rotate(cut);
         return true;
     }
 
     private void updateTimestamp() {
-        batch.runAt(config.timestamps() ? clock.nowMs() / 1000 : 0);
+        batch.setTimestamp(config.writesTimestamps() ? clock.nowMs() / 1000 : 0);
     }
 
-    private boolean drain() throws IOException {
+    private boolean drainJournal() throws IOException {
         boolean any = false;
-        for (int batches = 0; batches < BATCHES_AT_ONCE; batches++) {
+        for (int batches = 0; batches < BATCHES_PER_PASS_MAX; batches++) {
             if (!reader.poll(AofBatch.BYTES_MAX)) {
-                var cut = pending;
-                if (cut == null || cut.offset() != reader.end() || reader.isLost()) {
+                var cut = pendingRewrite;
+                if (cut == null || cut.journalPosition() != reader.endPosition() || reader.isLost()) {
                     break;
                 }
                 rotate(cut);
@@ -466,56 +467,56 @@ public final class AofWriter implements AutoCloseable {
     }
 
     private void write(Reader from) throws IOException {
-        long frame = from.address();
-        long limit = frame + from.length();
+        long frame = from.polledAddress();
+        long limit = frame + from.polledBytes();
         while (frame < limit) {
             // A rewrite sets `pending` before any record after its cut is appended, so this check cannot miss the cut.
-            var cut = pending;
-            if (cut != null && cut.offset() == position && cut.generation() == generation) {
+            var cut = pendingRewrite;
+            if (cut != null && cut.journalPosition() == position && cut.resetGeneration() == resetGeneration) {
                 flush();
                 rotate(cut);
             }
             int size = Frame.size(frame);
-            if ((Frame.flags(frame) & Frame.EPOCH) != 0) {
-                addEpoch(Frame.epochOf(frame, position));
+            if ((Frame.flags(frame) & Frame.FLAG_EPOCH) != 0) {
+                addEpoch(Frame.parseEpochStart(frame, position));
             }
-            if (current != null && !batch.add(frame, position)) {
+            if (currentIncrement != null && !batch.tryAddFrame(frame, position)) {
                 flush();
-                boolean added = batch.add(frame, position);
+                boolean added = batch.tryAddFrame(frame, position);
                 assert added;
             }
             position += size;
             frame += size;
         }
         flush();
-        journal.file().writtenTo(position, generation);
+        journal.file().markWrittenTo(position, resetGeneration);
     }
 
     private void addEpoch(EpochTable.Start start) {
-        if (epochs.follows(start.epoch(), start.coordinator())) {
-            epochs = epochs.with(start.epoch(), start.offset(), start.coordinator());
+        if (epochs.canAppendEpoch(start.epoch(), start.coordinator())) {
+            epochs = epochs.withEpoch(start.epoch(), start.offset(), start.coordinator());
         }
     }
 
     private void flush() throws IOException {
-        var increment = current;
+        var increment = currentIncrement;
         if (increment == null || batch.isEmpty()) {
             return;
         }
-        increment.append(batch, this::awaitRoom);
-        isWaitingForRoom = false;
+        increment.append(batch, this::awaitDiskSpace);
+        isWaitingForDiskSpace = false;
     }
 
-    private void awaitRoom(DiskFullException error) throws IOException {
-        if (closing || !thread.equals(Thread.currentThread())) {
+    private void awaitDiskSpace(DiskFullException error) throws IOException {
+        if (isClosing || !thread.equals(Thread.currentThread())) {
             throw error;
         }
-        var increment = current;
-        if (!isWaitingForRoom && increment != null && config.fsync() == Fsync.EVERYSEC) {
-            forcing.join();
+        var increment = currentIncrement;
+        if (!isWaitingForDiskSpace && increment != null && config.fsync() == Fsync.EVERYSEC) {
+            backgroundSync.join();
             increment.sync(); // the wait may last longer than a second
         }
-        isWaitingForRoom = true;
+        isWaitingForDiskSpace = true;
         LockSupport.parkNanos(this, FULL_DISK_RETRY_NS);
     }
 
@@ -523,22 +524,22 @@ public final class AofWriter implements AutoCloseable {
     private void rotate(BaseRewrite cut) throws IOException {
         sync();
         synchronized (files) {
-            var old = current;
-            if (old != null && position == incrementBeganAt && files.incrementCount() > INCREMENTS_MAX) {
-                cut.rotatedTo(old.entry());
+            var old = currentIncrement;
+            if (old != null && position == incrementStartPosition && files.incrementCount() > INCREMENTS_MAX) {
+                cut.markRotatedTo(old.manifestEntry());
             } else {
-                var entry = addIncrement().entry(); // may flush the old file while it waits for room
+                var entry = addIncrement().manifestEntry(); // may flush the old file while it waits for room
                 if (old != null) {
                     old.close();
-                    files.closed(old);
+                    files.onIncrementClosed(old);
                 }
-                cut.rotatedTo(entry);
+                cut.markRotatedTo(entry);
             }
         }
-        synced = position;
+        syncedPosition = position;
         synchronized (this) {
-            if (pending == cut) {
-                pending = null;
+            if (pendingRewrite == cut) {
+                pendingRewrite = null;
             }
         }
     }
@@ -548,16 +549,16 @@ public final class AofWriter implements AutoCloseable {
         var entry = files.nextIncrement();
         var fresh = files.temporaryPathOf(entry);
         disk.delete(fresh);
-        var file = retryUntilThereIsRoom(() -> disk.append(fresh));
+        var file = retryWhileDiskIsFull(() -> disk.append(fresh));
         var increment =
-                IncrementalAofFile.create(file, entry, position, epochs.before(position), batch, this::awaitRoom);
-        isWaitingForRoom = false;
-        files.add(entry);
+                IncrementalAofFile.create(file, entry, position, epochs.before(position), batch, this::awaitDiskSpace);
+        isWaitingForDiskSpace = false;
+        files.addIncrement(entry);
         if (files.isComplete()) {
-            retryUntilThereIsRoom(files::saveManifest);
+            retryWhileDiskIsFull(files::saveManifest);
         }
-        incrementBeganAt = position;
-        current = increment;
+        incrementStartPosition = position;
+        currentIncrement = increment;
         return increment;
     }
 
@@ -565,46 +566,46 @@ public final class AofWriter implements AutoCloseable {
         T run() throws IOException;
     }
 
-    private <T> T retryUntilThereIsRoom(DiskOperation<T> operation) throws IOException {
+    private <T> T retryWhileDiskIsFull(DiskOperation<T> operation) throws IOException {
         while (true) {
             try {
                 var result = operation.run();
-                isWaitingForRoom = false;
+                isWaitingForDiskSpace = false;
                 return result;
             } catch (DiskFullException full) {
-                awaitRoom(full);
+                awaitDiskSpace(full);
             }
         }
     }
 
     /// Called by the thread that wrote the base, once the base is on disk.
-    void commit(BaseRewrite done) throws IOException {
-        awaitRotation(done);
+    void commit(BaseRewrite rewrite) throws IOException {
+        awaitRotation(rewrite);
         synchronized (files) {
-            if (done.isOver() || done.generation() != journal.file().generation()) {
+            if (rewrite.isOver() || rewrite.resetGeneration() != journal.file().resetGeneration()) {
                 throw new IOException("a full resynchronization has replaced the rewrite");
             }
-            var manifest = files.prepare(done);
+            var manifest = files.prepareManifest(rewrite);
             try {
-                files.install(done, manifest);
-                baselineBytes = bytes();
+                files.installBase(rewrite, manifest);
+                baselineBytes = totalBytes();
             } catch (IOException e) {
                 // Files may have been renamed without an update of the manifest. Only a restart can recover from that.
                 fail(e);
                 throw e;
             }
-            done.finished();
+            rewrite.markFinished();
         }
         reader.wake();
     }
 
-    private void awaitRotation(BaseRewrite done) throws IOException {
+    private void awaitRotation(BaseRewrite rewrite) throws IOException {
         try {
-            while (!done.rotated().await(20, TimeUnit.MILLISECONDS)) {
-                if (isWaitingForRoom) {
+            while (!rewrite.rotationLatch().await(20, TimeUnit.MILLISECONDS)) {
+                if (isWaitingForDiskSpace) {
                     throw new IOException("No space left on device"); // the increment needs the room of the new base
                 }
-                if (failure != null || !thread.isAlive() || done.isOver()) {
+                if (failure != null || !thread.isAlive() || rewrite.isOver()) {
                     throw new IOException(
                             "the append-only file's writer has ended, or the rewrite was aborted", failure);
                 }
@@ -615,7 +616,7 @@ public final class AofWriter implements AutoCloseable {
         }
     }
 
-    private boolean isSecondOver() {
+    private boolean isSyncIntervalOver() {
         return System.nanoTime() - syncedAtNs >= SECOND_NS;
     }
 
@@ -624,28 +625,28 @@ public final class AofWriter implements AutoCloseable {
         if (wanted.fsync() == Fsync.ALWAYS) {
             sync();
         } else if (wanted.fsync() == Fsync.EVERYSEC
-                && isSecondOver()
-                && forcing.isDone()
-                && !(wanted.fsyncPausedOnRewrite() && isRewriting())) {
+                && isSyncIntervalOver()
+                && backgroundSync.isDone()
+                && !(wanted.pausesFsyncOnRewrite() && isRewriting())) {
             syncInBackground();
         }
     }
 
     private void syncInBackground() {
-        var increment = current;
+        var increment = currentIncrement;
         long upTo = position;
-        if (increment != null && synced < upTo) {
-            forcing = CompletableFuture.runAsync(
-                    () -> force(increment, upTo),
+        if (increment != null && syncedPosition < upTo) {
+            backgroundSync = CompletableFuture.runAsync(
+                    () -> syncIncrement(increment, upTo),
                     task -> Thread.ofPlatform().name("aof-sync").daemon().start(task));
         }
         syncedAtNs = System.nanoTime();
     }
 
-    private void force(IncrementalAofFile increment, long upTo) {
+    private void syncIncrement(IncrementalAofFile increment, long upTo) {
         try {
             increment.sync();
-            synced = upTo;
+            syncedPosition = upTo;
             LockSupport.unpark(thread); // this thread then publishes it
         } catch (IOException e) {
             fail(e);
@@ -653,36 +654,37 @@ public final class AofWriter implements AutoCloseable {
     }
 
     private void sync() throws IOException {
-        forcing.join();
-        var increment = current;
-        if (increment != null && synced < position) {
+        backgroundSync.join();
+        var increment = currentIncrement;
+        if (increment != null && syncedPosition < position) {
             // With other settings, the new records were acknowledged, so the file keeps them after an error.
             if (files.isComplete() && config.fsync() == Fsync.ALWAYS) {
-                increment.syncOrTruncate(disk, files.pathOf(increment.entry()));
+                increment.syncOrTruncate(disk, files.pathOf(increment.manifestEntry()));
             } else {
                 increment.sync();
             }
-            synced = position;
+            syncedPosition = position;
         }
         syncedAtNs = System.nanoTime();
     }
 
-    private void publish() {
-        if (files.isComplete() && current != null && journal.file().durable() < synced) {
-            journal.file().durableTo(synced, generation);
+    private void publishDurablePosition() {
+        if (files.isComplete() && currentIncrement != null && journal.file().durable() < syncedPosition) {
+            journal.file().markDurableTo(syncedPosition, resetGeneration);
         }
     }
 
-    private void pause(boolean busy) {
-        if (closing) {
+    private void waitForRecords(boolean wasBusy) {
+        if (isClosing) {
             return;
         }
         boolean waitsForBegin = reader.isLost();
-        if (waitsForBegin || (config.fsync() != Fsync.ALWAYS && (busy || naps < NAPS_MAX))) {
-            naps = busy ? 0 : naps + 1;
-            LockSupport.parkNanos(this, journal.isCopy() && !waitsForBegin ? REPLICA_NAP_NS : NAP_NS);
-        } else if (!busy) {
-            reader.await(synced < position ? SLEEP_NS : IDLE_SLEEP_NS);
+        if (waitsForBegin || (config.fsync() != Fsync.ALWAYS && (wasBusy || idlePolls < IDLE_POLLS_MAX))) {
+            idlePolls = wasBusy ? 0 : idlePolls + 1;
+            LockSupport.parkNanos(
+                    this, journal.isFedByMaster() && !waitsForBegin ? REPLICA_POLL_INTERVAL_NS : POLL_INTERVAL_NS);
+        } else if (!wasBusy) {
+            reader.awaitAppend(syncedPosition < position ? UNSYNCED_SLEEP_NS : IDLE_SLEEP_NS);
         }
     }
 }

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 /// disconnected. Safe for any thread, unless a method says otherwise.
 public final class BacklogLimits {
     /// How long a replica may take for one large record while writes wait for memory.
-    private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long LARGE_RECORD_GRACE_NS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long BACKLOG_BYTES_MIN = 2 << 20;
 
@@ -16,8 +16,8 @@ public final class BacklogLimits {
     private static final long EXHAUSTED_LAG_BYTES_MAX = 8 << 20;
 
     private final MemoryCeiling ceiling;
-    private boolean wasNear;
-    private long nearSinceNs;
+    private boolean wasNearCeiling;
+    private long nearCeilingSinceNs;
 
     public BacklogLimits(MemoryCeiling ceiling) {
         this.ceiling = ceiling;
@@ -32,21 +32,21 @@ public final class BacklogLimits {
 
     /// How far a replica may be behind; [Long#MAX_VALUE] if there is enough memory.
     public long lagBytesMax() {
-        return lowerIfExhausted(ceiling.isNearCeiling() ? ceiling.bytes() / 32 : Long.MAX_VALUE);
+        return capLagIfMemoryExhausted(ceiling.isNearCeiling() ? ceiling.bytes() / 32 : Long.MAX_VALUE);
     }
 
     /// Fits the allowed lag of a replica or of the append-only file into the margin, if only that is left.
-    long lowerIfExhausted(long bytes) {
+    long capLagIfMemoryExhausted(long bytes) {
         return ceiling.isExhausted() ? Math.min(bytes, EXHAUSTED_LAG_BYTES_MAX) : bytes;
     }
 
     /// Whether memory has been short for so long that a single large record counts as lag, too. Called periodically,
     /// by one thread at a time.
     public boolean isGraceOver(long nowNs) {
-        if (!wasNear) {
-            nearSinceNs = nowNs;
+        if (!wasNearCeiling) {
+            nearCeilingSinceNs = nowNs;
         }
-        wasNear = ceiling.isNearCeiling();
-        return wasNear && nowNs - nearSinceNs >= GRACE_NS;
+        wasNearCeiling = ceiling.isNearCeiling();
+        return wasNearCeiling && nowNs - nearCeilingSinceNs >= LARGE_RECORD_GRACE_NS;
     }
 }

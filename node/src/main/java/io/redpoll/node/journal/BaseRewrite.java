@@ -9,7 +9,7 @@ import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
 /// A [Rewrite] of the append-only file in progress. The caller's thread writes the new base file: the data up
-/// to [#offset()] in the journal. The [AofWriter]'s thread starts a new incremental file when it reaches that
+/// to [#journalPosition()] in the journal. The [AofWriter]'s thread starts a new incremental file when it reaches that
 /// position.
 ///
 /// The base file has a temporary name. It is created when the caller first asks for it.
@@ -19,70 +19,71 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
 
     private final AofWriter writer;
     private final Disk disk;
-    private final Path path;
-    private final boolean rdb;
+    private final Path temporaryPath;
+    private final boolean isRdb;
     private final long offset;
     private final EpochTable epochs;
-    private final long generation;
-    private final @Nullable Reader reader;
-    private final CountDownLatch rotated = new CountDownLatch(1);
-    private final AnnotationChecksum chain = new AnnotationChecksum().after(0);
+    private final long resetGeneration;
+    private final @Nullable Reader replacementReader;
+    private final CountDownLatch rotationLatch = new CountDownLatch(1);
+    private final AnnotationChecksum checksum = new AnnotationChecksum().startAfter(0);
 
     private @Nullable Output output;
-    private long bytes;
+    private long writtenBytes;
 
     /// The increment that begins where the new base ends; set before `rotated`.
-    private volatile Manifest.@Nullable Entry first;
+    private volatile Manifest.@Nullable Entry firstIncrement;
 
-    private volatile boolean superseded;
+    private volatile boolean isSuperseded;
     private volatile boolean isOver;
 
     /// @param epochs the epochs before the rewrite began
-    /// @param generation the journal's generation when the rewrite began
-    /// @param reader a new reader for the writer's thread, if a reset of the journal has invalidated the old one
+    /// @param resetGeneration the journal's generation when the rewrite began
+    /// @param replacementReader a new reader for the writer's thread, if a reset of the journal has invalidated
+    ///     the old one
     BaseRewrite(
             AofWriter writer,
             Disk disk,
-            Path path,
-            boolean rdb,
+            Path temporaryPath,
+            boolean isRdb,
             long offset,
             EpochTable epochs,
-            long generation,
-            @Nullable Reader reader) {
+            long resetGeneration,
+            @Nullable Reader replacementReader) {
         this.writer = writer;
         this.disk = disk;
-        this.path = path;
-        this.rdb = rdb;
+        this.temporaryPath = temporaryPath;
+        this.isRdb = isRdb;
         this.offset = offset;
         this.epochs = epochs;
-        this.generation = generation;
-        this.reader = reader;
+        this.resetGeneration = resetGeneration;
+        this.replacementReader = replacementReader;
     }
 
     @Override
-    public long offset() {
+    public long journalPosition() {
         return offset;
     }
 
     @Override
     public boolean isRdb() {
-        return rdb;
+        return isRdb;
     }
 
     @Override
-    public String mark() {
+    public String auxFieldValue() {
         return "offset=" + offset + " epoch=" + epochs.epoch();
     }
 
     @Override
-    public WritableByteChannel base() {
+    public WritableByteChannel baseChannel() {
         return this;
     }
 
     @Override
     public int write(ByteBuffer source) throws IOException {
         int length = source.remaining();
-        var out = opened();
+        var out = openOutputIfNeeded();
         var pending = out.buffer();
         while (source.hasRemaining()) {
             int part = Math.min(source.remaining(), pending.remaining());
@@ -90,34 +91,34 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
             pending.position(pending.position() + part);
             source.position(source.position() + part);
             if (!pending.hasRemaining()) {
-                drain(out);
+                flushBuffer(out);
             }
         }
         return length;
     }
 
-    private Output opened() throws IOException {
+    private Output openOutputIfNeeded() throws IOException {
         if (isOver()) {
             throw new IOException("the rewrite was aborted, or another full resynchronization has replaced it");
         }
         var out = output;
         if (out == null) {
-            disk.delete(path);
+            disk.delete(temporaryPath);
             // On the heap, because the memory of an old direct buffer is freed only by a full garbage collection.
-            out = new Output(disk.append(path), ByteBuffer.allocate(BUFFER_BYTES));
+            out = new Output(disk.append(temporaryPath), ByteBuffer.allocate(BUFFER_BYTES));
             output = out;
-            if (!rdb) {
-                out.buffer().put(ascii(Annotation.base(offset, epochs.epoch())));
+            if (!isRdb) {
+                out.buffer().put(ascii(Annotation.baseLine(offset, epochs.epoch())));
             }
         }
         return out;
     }
 
-    private void drain(Output out) throws IOException {
+    private void flushBuffer(Output out) throws IOException {
         var pending = out.buffer().flip();
-        bytes += pending.remaining();
-        if (!rdb) {
-            chain.add(pending.duplicate());
+        writtenBytes += pending.remaining();
+        if (!isRdb) {
+            checksum.add(pending.duplicate());
         }
         out.file().writeAll(pending);
         pending.clear();
@@ -141,14 +142,14 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
     @Override
     public void commit() throws IOException {
         try {
-            var out = opened();
-            drain(out);
-            if (!rdb) {
-                var line = Annotation.end(bytes);
+            var out = openOutputIfNeeded();
+            flushBuffer(out);
+            if (!isRdb) {
+                var line = Annotation.endLineWithoutCrc(writtenBytes);
                 out.buffer()
                         .put(ascii(line + "crc="
-                                + AnnotationChecksum.digits(chain.add(line).value()) + "\r\n"));
-                drain(out);
+                                + AnnotationChecksum.toHex(checksum.add(line).value()) + "\r\n"));
+                flushBuffer(out);
             }
             out.file().sync();
             out.file().close();
@@ -170,7 +171,7 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
             if (out != null) {
                 out.file().close();
             }
-            disk.delete(path);
+            disk.delete(temporaryPath);
         } catch (IOException e) {
             // The name is temporary, so the next start removes the file.
             return;
@@ -178,51 +179,51 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
     }
 
     /// Marks the rewrite as done; its file has its final name now.
-    void finished() {
+    void markFinished() {
         isOver = true;
         output = null;
     }
 
     /// Cancels this rewrite in favour of another. The thread that writes the base notices that, and cleans up.
     void supersede() {
-        superseded = true;
+        isSuperseded = true;
     }
 
     boolean isOver() {
-        return isOver || superseded;
+        return isOver || isSuperseded;
     }
 
-    Path path() {
-        return path;
+    Path temporaryPath() {
+        return temporaryPath;
     }
 
-    long bytes() {
-        return bytes;
+    long writtenBytes() {
+        return writtenBytes;
     }
 
     EpochTable epochs() {
         return epochs;
     }
 
-    long generation() {
-        return generation;
+    long resetGeneration() {
+        return resetGeneration;
     }
 
     @Nullable
-    Reader reader() {
-        return reader;
+    Reader replacementReader() {
+        return replacementReader;
     }
 
-    void rotatedTo(Manifest.Entry entry) {
-        first = entry;
-        rotated.countDown();
+    void markRotatedTo(Manifest.Entry entry) {
+        firstIncrement = entry;
+        rotationLatch.countDown();
     }
 
-    CountDownLatch rotated() {
-        return rotated;
+    CountDownLatch rotationLatch() {
+        return rotationLatch;
     }
 
-    Manifest.@Nullable Entry first() {
-        return first;
+    Manifest.@Nullable Entry firstIncrement() {
+        return firstIncrement;
     }
 }

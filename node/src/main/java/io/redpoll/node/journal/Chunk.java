@@ -32,17 +32,17 @@ final class Chunk {
     private volatile long tail;
 
     /// Position of the first byte.
-    volatile long base;
+    volatile long startPosition;
 
     /// Bytes in use once the chunk is sealed; unknown before that.
-    volatile long limit = Long.MAX_VALUE;
+    volatile long sealedBytes = Long.MAX_VALUE;
 
     /// The next chunk; set after `limit`.
     volatile @Nullable Chunk next;
 
     // Guarded by the journal's lock: the number of readers at this chunk, and whether the journal still needs it.
-    int pins;
-    boolean dropped;
+    int readerCount;
+    boolean isDropped;
 
     /// @param address zeroed memory, aligned to 8 bytes
     Chunk(long address, long capacity) {
@@ -51,13 +51,14 @@ final class Chunk {
         this.tail = capacity + 1;
     }
 
-    /// Starts to use the chunk, at position `base`, with the first `reserved` bytes taken by the caller.
-    void open(long base, long reserved) {
-        this.base = base;
-        limit = Long.MAX_VALUE;
+    /// Starts to use the chunk, at position `startPosition`, with the first `reservedBytes` bytes taken by the
+    /// caller.
+    void open(long startPosition, long reservedBytes) {
+        this.startPosition = startPosition;
+        sealedBytes = Long.MAX_VALUE;
         next = null;
-        dropped = false;
-        TAIL.setRelease(this, reserved);
+        isDropped = false;
+        TAIL.setRelease(this, reservedBytes);
     }
 
     /// Reserves space for a frame of `size` bytes and returns its offset in the chunk. The frame fits only if that
@@ -76,11 +77,11 @@ final class Chunk {
     }
 
     boolean isSealed() {
-        return limit != Long.MAX_VALUE;
+        return sealedBytes != Long.MAX_VALUE;
     }
 
     /// Position after the last byte; only when sealed.
-    long end() {
-        return base + limit;
+    long endPosition() {
+        return startPosition + sealedBytes;
     }
 }

@@ -21,7 +21,7 @@ final class ChunkMemory {
                     Linker.nativeLinker().defaultLookup().findOrThrow("free"),
                     FunctionDescriptor.ofVoid(ValueLayout.ADDRESS));
 
-    private final AtomicLong held = new AtomicLong();
+    private final AtomicLong allocatedBytes = new AtomicLong();
 
     /// Allocates zeroed memory. Ends the process if that fails, because other threads are waiting for the new chunk.
     long allocate(long bytes) {
@@ -32,7 +32,7 @@ final class ChunkMemory {
             if (address == 0) {
                 OutOfMemoryExit.endProcess(bytes);
             }
-            held.addAndGet(bytes);
+            allocatedBytes.addAndGet(bytes);
             return address;
         } catch (RuntimeException | Error e) {
             throw e;
@@ -42,7 +42,7 @@ final class ChunkMemory {
     }
 
     /// Called before the record that fills a whole chunk is written. Slow, so the caller holds no lock.
-    static void populate(long address, long bytes) {
+    static void prefaultPages(long address, long bytes) {
         if (ResidentPages.needsCheck(bytes)) {
             SwappablePages.populate(address, bytes);
         }
@@ -60,11 +60,11 @@ final class ChunkMemory {
         } catch (Throwable impossible) {
             throw new AssertionError(impossible);
         }
-        held.addAndGet(-bytes);
+        allocatedBytes.addAndGet(-bytes);
     }
 
     /// Bytes allocated and not freed.
-    long held() {
-        return held.get();
+    long allocatedBytes() {
+        return allocatedBytes.get();
     }
 }

@@ -9,7 +9,7 @@ public interface CommandSink {
     /// Receives one command. SELECT, MULTI and EXEC are never passed.
     ///
     /// @param arguments the command's name and arguments; the array may be longer than `count`. The slices are
-    ///     reused after this returns, but their bytes stay valid until [#fileEnds()]
+    ///     reused after this returns, but their bytes stay valid until [#onFileEnd()]
     /// @param count the number of arguments, including the name
     /// @throws IllegalArgumentException if there is no such command
     void command(int db, Slice[] arguments, int count);
@@ -35,10 +35,10 @@ public interface CommandSink {
 
     /// Called before the bytes of the commands received so far become invalid, even if the file was not read to its
     /// end.
-    default void fileEnds() {}
+    default void onFileEnd() {}
 
-    /// The commands up to [#transactionEnds()] are one transaction, which is complete in the file.
-    default void transactionBegins(int db) {}
+    /// The commands up to [#onTransactionEnd()] are one transaction, which is complete in the file.
+    default void onTransactionStart(int db) {}
 
-    default void transactionEnds() {}
+    default void onTransactionEnd() {}
 }

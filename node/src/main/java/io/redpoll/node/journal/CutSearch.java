@@ -10,30 +10,30 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe; for one walk.
 final class CutSearch implements AofWalk.Visitor {
-    /// @param at the byte where the first record to be cut begins
-    /// @param keep the new length of the file: less than `at` if the batch's annotation is cut off, too
+    /// @param fileOffset the byte where the first record to be cut begins
+    /// @param keptBytes the new length of the file: less than `at` if the batch's annotation is cut off, too
     /// @param cutLine the annotation to append after the cut; empty if none is needed
     /// @param db the database that is selected at this point
-    /// @param offset the record's position in the journal
-    record Place(Manifest.Entry file, long at, long keep, String cutLine, int db, long offset) {}
+    /// @param journalPosition the record's position in the journal
+    record Place(Manifest.Entry file, long fileOffset, long keptBytes, String cutLine, int db, long journalPosition) {}
 
     /// Whether a record is the first to be cut.
     private interface Boundary {
         /// @param second the record's timestamp, in seconds since 1970; -1 if unknown
-        boolean isAt(long position, long second);
+        boolean startsCut(long position, long second);
     }
 
     private final Boundary boundary;
     private final boolean ignoresLaterDamage;
     private final CommandSink sink;
 
-    private @Nullable Place place;
+    private @Nullable Place cutPlace;
 
     /// The number of batches that must be undamaged, including the one that is cut.
-    private int verifiedAt;
-    private long firstSecond = -1;
-    private long second = -1;
-    private long commands;
+    private int batchesToVerify;
+    private long firstTimestampSeconds = -1;
+    private long timestampSeconds = -1;
+    private long keptCommandCount;
 
     private CutSearch(Boundary boundary, boolean ignoresLaterDamage, CommandSink sink) {
         this.boundary = boundary;
@@ -44,34 +44,34 @@ final class CutSearch implements AofWalk.Visitor {
     /// Looks for the record at a position; reads all of the log.
     ///
     /// @param sink reads the base's snapshot
-    static CutSearch at(long offset, CommandSink sink) {
+    static CutSearch atPosition(long offset, CommandSink sink) {
         return new CutSearch((position, second) -> position == offset, false, sink);
     }
 
-    /// Like [#at], but ignores damage after the record.
+    /// Like [#atPosition], but ignores damage after the record.
     static CutSearch atIgnoringLaterDamage(long offset, CommandSink sink) {
         return new CutSearch((position, second) -> position == offset, true, sink);
     }
 
     /// Finds the first record that was run after this time, in seconds since 1970.
-    static CutSearch after(long limit, CommandSink sink) {
-        return new CutSearch((position, second) -> second > limit, true, sink);
+    static CutSearch afterSecond(long lastKeptSecond, CommandSink sink) {
+        return new CutSearch((position, second) -> second > lastKeptSecond, true, sink);
     }
 
     /// The place of the cut; null if no record matched.
     @Nullable
-    Place place() {
-        return place;
+    Place cutPlace() {
+        return cutPlace;
     }
 
     /// The first timestamp in the log; -1 if it has none.
-    long firstSecond() {
-        return firstSecond;
+    long firstTimestampSeconds() {
+        return firstTimestampSeconds;
     }
 
     /// The number of commands before the cut.
-    long commands() {
-        return commands;
+    long keptCommandCount() {
+        return keptCommandCount;
     }
 
     @Override
@@ -80,29 +80,30 @@ final class CutSearch implements AofWalk.Visitor {
     }
 
     @Override
-    public void recordBegins(AofWalk walk, Manifest.Entry file, long at) {
-        if (place == null && boundary.isAt(walk.position(), second)) {
+    public void onRecordStart(AofWalk walk, Manifest.Entry file, long at) {
+        if (cutPlace == null && boundary.startsCut(walk.position(), timestampSeconds)) {
             long keep = walk.lengthIfCutAt(at);
-            place = new Place(file, at, keep, keep == at ? walk.cutLine(at) : "", walk.db(), walk.position());
-            verifiedAt = keep == at ? walk.finished() + 1 : walk.finished();
+            cutPlace =
+                    new Place(file, at, keep, keep == at ? walk.cutLine(at) : "", walk.selectedDb(), walk.position());
+            batchesToVerify = keep == at ? walk.verifiedBatchCount() + 1 : walk.verifiedBatchCount();
         }
     }
 
     @Override
-    public void runAt(long second) {
-        this.second = second;
-        firstSecond = firstSecond < 0 ? second : firstSecond;
+    public void onTimestamp(long second) {
+        this.timestampSeconds = second;
+        firstTimestampSeconds = firstTimestampSeconds < 0 ? second : firstTimestampSeconds;
     }
 
     @Override
     public boolean isDone(AofWalk walk) {
-        return ignoresLaterDamage && place != null && walk.finished() >= verifiedAt;
+        return ignoresLaterDamage && cutPlace != null && walk.verifiedBatchCount() >= batchesToVerify;
     }
 
     @Override
     public void command(int db, Slice[] arguments, int count) {
-        if (place == null) {
-            commands++;
+        if (cutPlace == null) {
+            keptCommandCount++;
         }
     }
 

@@ -14,7 +14,7 @@ import java.util.List;
 /// The file operations that the journal needs, as an interface, so that tests can simulate faults. Thread-safe.
 public interface Disk {
     /// How many bytes [#copy] writes at a time.
-    int COPY_BYTES = 1 << 20;
+    int COPY_CHUNK_BYTES = 1 << 20;
 
     /// The real file system.
     static Disk system() {
@@ -62,15 +62,15 @@ public interface Disk {
     void delete(Path path) throws IOException;
 
     /// Replaces the content of a small file, or creates it: atomic, and durable when this returns.
-    default void replace(Path path, String text) throws IOException {
+    default void replaceAtomically(Path path, String text) throws IOException {
         var directory = path.resolveSibling("");
-        var fresh = path.resolveSibling("temp-" + path.getFileName());
-        delete(fresh);
-        try (var file = append(fresh)) {
+        var temporaryPath = path.resolveSibling("temp-" + path.getFileName());
+        delete(temporaryPath);
+        try (var file = append(temporaryPath)) {
             file.writeAll(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
             file.sync();
         }
-        rename(fresh, path);
+        rename(temporaryPath, path);
         syncDirectory(directory);
     }
 
@@ -80,7 +80,7 @@ public interface Disk {
     /// Cuts the file to `bytes` and appends a line, durably.
     ///
     /// @param line empty for none
-    default void truncate(Path path, long bytes, String line) throws IOException {
+    default void truncateAndAppend(Path path, long bytes, String line) throws IOException {
         truncate(path, bytes);
         if (!line.isEmpty()) {
             try (var file = append(path)) {
@@ -112,13 +112,13 @@ public interface Disk {
     /// Appends a part of a file to another file.
     ///
     /// @param bytes the maximum number of bytes to copy
-    default void copy(Path from, long at, long bytes, DiskFile to) throws IOException {
+    default void copy(Path from, long fromOffset, long bytes, DiskFile to) throws IOException {
         try (var arena = Arena.ofConfined()) {
             var source = map(from, arena);
-            long end = bytes < source.byteSize() - at ? at + bytes : source.byteSize();
-            for (long done = at; done < end; done += COPY_BYTES) {
-                to.writeAll(
-                        source.asSlice(done, Math.min(end - done, COPY_BYTES)).asByteBuffer());
+            long end = bytes < source.byteSize() - fromOffset ? fromOffset + bytes : source.byteSize();
+            for (long done = fromOffset; done < end; done += COPY_CHUNK_BYTES) {
+                to.writeAll(source.asSlice(done, Math.min(end - done, COPY_CHUNK_BYTES))
+                        .asByteBuffer());
             }
         }
     }
@@ -127,13 +127,13 @@ public interface Disk {
     void syncDirectory(Path directory) throws IOException;
 
     /// Opens an empty claim on space of the file system that has this directory. By default, the disk is endless.
-    default Space space(Path directory) {
-        return Space.ENDLESS;
+    default Space openReservedSpace(Path directory) {
+        return Space.UNLIMITED;
     }
 
     /// Space that no other file or program can take. It is freed when the process ends. Not thread-safe.
     interface Space extends AutoCloseable {
-        Space ENDLESS = new Space() {};
+        Space UNLIMITED = new Space() {};
 
         /// The size of the file system.
         default long totalBytes() {

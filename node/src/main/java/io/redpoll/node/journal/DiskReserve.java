@@ -28,15 +28,15 @@ public final class DiskReserve implements AutoCloseable {
     private static final double JOURNAL_BYTES_PER_FILE_BYTE = 0.6;
 
     /// How much is freed at a time. Little, because other programs may take it.
-    private static final long PIECE_BYTES = 32 << 10;
+    private static final long RELEASE_STEP_BYTES = 32 << 10;
 
     private static final long BLOCK_BYTES = 4 << 10;
 
-    private static final long REFILL_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long REFILL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /// How long the disk counts as full after an operation has failed although bytes are free, as without inodes.
     /// The writer of the append-only file tries again much sooner.
-    static final long NO_INODES_NS = TimeUnit.SECONDS.toNanos(2);
+    static final long NO_INODES_BACKOFF_NS = TimeUnit.SECONDS.toNanos(2);
 
     /// What a piece is needed for.
     enum Use {
@@ -46,14 +46,14 @@ public final class DiskReserve implements AutoCloseable {
 
     /// Learns whether writes must be refused. Called with the reserve's lock.
     public interface Listener {
-        void changed(boolean isFull);
+        void onDiskFullChanged(boolean isFull);
     }
 
     private final Disk disk;
-    private final FileProgress file;
+    private final FileProgress fileProgress;
 
     private Listener listener = isFull -> {};
-    private Disk.Space space = Disk.Space.ENDLESS;
+    private Disk.Space reservedSpace = Disk.Space.UNLIMITED;
     private boolean isOpen;
     private long smallFilesBytes;
 
@@ -66,17 +66,18 @@ public final class DiskReserve implements AutoCloseable {
     private long noInodesUntilNs = System.nanoTime();
 
     /// Holds nothing before [#open].
-    public DiskReserve(Disk disk, FileProgress file) {
+    public DiskReserve(Disk disk, FileProgress fileProgress) {
         this.disk = disk;
-        this.file = file;
+        this.fileProgress = fileProgress;
     }
 
     /// Takes the space. If there is not enough, the disk counts as full from the start.
     public synchronized void open(JournalConfig config, Listener listener) {
         this.listener = listener;
-        space = disk.space(disk.exists(config.path()) ? config.path() : config.directory());
+        reservedSpace = disk.openReservedSpace(
+                disk.exists(config.appendDirectoryPath()) ? config.appendDirectoryPath() : config.directory());
         isOpen = true;
-        smallFilesBytes = Math.min(SMALL_FILES_BYTES_MAX, space.totalBytes() / 32);
+        smallFilesBytes = Math.min(SMALL_FILES_BYTES_MAX, reservedSpace.totalBytes() / 32);
         refillForSmallFiles();
         configure(config);
     }
@@ -86,8 +87,8 @@ public final class DiskReserve implements AutoCloseable {
         if (!isOpen || heldBytes >= smallFilesBytes) {
             return;
         }
-        long bytes = Math.min(smallFilesBytes, heldBytes + space.freeBytes());
-        while (bytes > heldBytes && !space.resize(bytes)) {
+        long bytes = Math.min(smallFilesBytes, heldBytes + reservedSpace.freeBytes());
+        while (bytes > heldBytes && !reservedSpace.resize(bytes)) {
             bytes -= BLOCK_BYTES;
         }
         heldBytes = Math.max(heldBytes, bytes);
@@ -96,7 +97,7 @@ public final class DiskReserve implements AutoCloseable {
     /// Applies a change of `appendonly`.
     public synchronized void configure(JournalConfig config) {
         if (isOpen) {
-            logBytes = config.appendOnly() ? Math.min(LOG_BYTES_MAX, space.totalBytes() / 16) : 0;
+            logBytes = config.isAppendOnly() ? Math.min(LOG_BYTES_MAX, reservedSpace.totalBytes() / 16) : 0;
             refill();
         }
     }
@@ -104,42 +105,43 @@ public final class DiskReserve implements AutoCloseable {
     /// Frees a piece, so that an operation that has failed for lack of space can be repeated.
     ///
     /// @throws IOException `error` if it has another cause; a [DiskFullException] if nothing is left
-    synchronized void release(IOException error, Use use) throws IOException {
+    synchronized void freeSpaceForRetry(IOException error, Use use) throws IOException {
         // The system's text may be in another language.
-        if (!DiskFullException.isReportedBy(error) && space.freeBytes() >= PIECE_BYTES) {
+        if (!DiskFullException.isReportedBy(error) && reservedSpace.freeBytes() >= RELEASE_STEP_BYTES) {
             throw error;
         }
-        if (use == Use.SMALL_FILE && space.freeBytes() > smallFilesBytes + logBytes) {
-            noInodesUntilNs = System.nanoTime() + NO_INODES_NS;
+        if (use == Use.SMALL_FILE && reservedSpace.freeBytes() > smallFilesBytes + logBytes) {
+            noInodesUntilNs = System.nanoTime() + NO_INODES_BACKOFF_NS;
         }
         long keptBytes = use == Use.LOG ? smallFilesBytes : 0;
         if (heldBytes <= keptBytes) {
             throw new DiskFullException(error);
         }
-        heldBytes = Math.max(keptBytes, heldBytes - PIECE_BYTES);
-        publish();
-        space.resize(heldBytes);
+        heldBytes = Math.max(keptBytes, heldBytes - RELEASE_STEP_BYTES);
+        publishState();
+        reservedSpace.resize(heldBytes);
     }
 
     /// Completes the reserve if there is room for it, for the writes that wait, and for some more writes.
     private void refill() {
         long wantedBytes = smallFilesBytes + logBytes;
-        boolean fits =
-                wantedBytes <= heldBytes || space.freeBytes() >= wantedBytes - heldBytes + file.lag() + wantedBytes / 8;
-        if (fits && space.resize(wantedBytes)) {
+        boolean fits = wantedBytes <= heldBytes
+                || reservedSpace.freeBytes() >= wantedBytes - heldBytes + fileProgress.lagBytes() + wantedBytes / 8;
+        if (fits && reservedSpace.resize(wantedBytes)) {
             heldBytes = wantedBytes;
         }
-        publish();
+        publishState();
     }
 
-    private void publish() {
-        boolean isShort = isShort();
+    private void publishState() {
+        boolean isShort = needsRefill();
         long forLog = Math.max(0, heldBytes - smallFilesBytes);
-        file.reserved(logBytes == 0 ? FileProgress.UNLIMITED : (long) (forLog * JOURNAL_BYTES_PER_FILE_BYTE));
+        fileProgress.setReservedBytes(
+                logBytes == 0 ? FileProgress.UNLIMITED_BYTES : (long) (forLog * JOURNAL_BYTES_PER_FILE_BYTE));
         if (isFull != (isShort && logBytes > 0)) {
             isFull = !isFull;
-            listener.changed(isFull);
-            logChange();
+            listener.onDiskFullChanged(isFull);
+            logDiskFullChange();
         }
         if (isShort && !isRefilling) {
             isRefilling = true;
@@ -147,11 +149,11 @@ public final class DiskReserve implements AutoCloseable {
         }
     }
 
-    private boolean isShort() {
+    private boolean needsRefill() {
         return heldBytes < smallFilesBytes + logBytes || System.nanoTime() - noInodesUntilNs < 0;
     }
 
-    private void logChange() {
+    private void logDiskFullChange() {
         if (isFull) {
             LOG.log(
                     Level.WARNING,
@@ -164,7 +166,7 @@ public final class DiskReserve implements AutoCloseable {
 
     private void refillUntilComplete() {
         do {
-            LockSupport.parkNanos(this, REFILL_NS);
+            LockSupport.parkNanos(this, REFILL_INTERVAL_NS);
         } while (!tryRefill());
     }
 
@@ -172,7 +174,7 @@ public final class DiskReserve implements AutoCloseable {
         if (isOpen) {
             refill();
         }
-        isRefilling = isOpen && (isFull || isShort());
+        isRefilling = isOpen && (isFull || needsRefill());
         return !isRefilling;
     }
 
@@ -180,6 +182,6 @@ public final class DiskReserve implements AutoCloseable {
     public synchronized void close() {
         isOpen = false;
         heldBytes = 0;
-        space.close();
+        reservedSpace.close();
     }
 }

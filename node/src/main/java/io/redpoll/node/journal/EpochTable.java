@@ -19,10 +19,10 @@ public final class EpochTable {
 
     /// The maximum number of epochs in the table. The records of older epochs are not kept, so no replica can ask
     /// for them.
-    public static final int STARTS_MAX = 512;
+    public static final int EPOCHS_MAX = 512;
 
     /// The limit for an epoch or an offset from a peer. The files allow 18 digits, so it leaves room to count on.
-    public static final long NUMBER_MAX = 1L << 59;
+    public static final long EPOCH_OR_OFFSET_MAX = 1L << 59;
 
     static final int COORDINATOR_BYTES_MAX = 128;
 
@@ -45,7 +45,7 @@ public final class EpochTable {
     public static EpochTable of(List<Start> starts) {
         var table = EMPTY;
         for (var start : starts) {
-            table = table.with(start.epoch(), start.offset(), start.coordinator());
+            table = table.withEpoch(start.epoch(), start.offset(), start.coordinator());
         }
         return table;
     }
@@ -53,27 +53,29 @@ public final class EpochTable {
     /// Whether an epoch from a peer can be written to the files and read again.
     public static boolean isStorable(long epoch, String coordinator) {
         return epoch > 0
-                && epoch <= NUMBER_MAX
+                && epoch <= EPOCH_OR_OFFSET_MAX
                 && coordinator.getBytes(StandardCharsets.UTF_8).length <= COORDINATOR_BYTES_MAX
                 && coordinator.indexOf('\n') < 0
                 && coordinator.indexOf('\uFFFD') < 0; // it replaces malformed bytes, which changes the length
     }
 
     /// This table with one more epoch, newer than all.
-    public EpochTable with(long epoch, long offset, String coordinator) {
+    public EpochTable withEpoch(long epoch, long offset, String coordinator) {
         var last = last();
-        if (epoch <= 0 || offset < 0 || (last != null && (!follows(epoch, coordinator) || offset < last.offset()))) {
+        if (epoch <= 0
+                || offset < 0
+                || (last != null && (!canAppendEpoch(epoch, coordinator) || offset < last.offset()))) {
             throw new IllegalArgumentException(
                     "epoch %d at %d does not follow %s".formatted(epoch, offset, last == null ? "nothing" : last));
         }
         var longer = new ArrayList<>(starts);
         longer.add(new Start(epoch, offset, coordinator));
         return new EpochTable(List.copyOf(
-                longer.size() <= STARTS_MAX ? longer : longer.subList(longer.size() - STARTS_MAX, longer.size())));
+                longer.size() <= EPOCHS_MAX ? longer : longer.subList(longer.size() - EPOCHS_MAX, longer.size())));
     }
 
     /// Whether an epoch may begin after the last one: it is newer, or has the same number but another coordinator.
-    public boolean follows(long epoch, String coordinator) {
+    public boolean canAppendEpoch(long epoch, String coordinator) {
         var last = last();
         return last == null
                 || epoch > last.epoch()
@@ -116,7 +118,7 @@ public final class EpochTable {
     /// @param end where the journal of this table ends
     /// @param otherEnd where the journal of `other` ends
     /// @return -1 if they share no epoch, so that the position is unknown
-    public long commonOffset(long end, EpochTable other, long otherEnd) {
+    public long commonPrefixEnd(long end, EpochTable other, long otherEnd) {
         for (int i = starts.size() - 1; i >= 0; i--) {
             int j = other.starts.indexOf(starts.get(i));
             if (j >= 0) {

@@ -12,31 +12,31 @@ import java.util.function.LongSupplier;
 /// The journal and the thread that writes the file report to it. Thread-safe.
 public final class FileProgress {
     /// How far the file may lag before [writes pause][#isCongested()], if memory allows. They resume at half of it.
-    public static final long LAG_BYTES_MAX = ProcessMemoryLimit.ofProcess().bufferBytes(64L << 20, 4);
+    public static final long LAG_BYTES_MAX = ProcessMemoryLimit.ofProcess().singleBufferBytesMax(64L << 20, 4);
 
     /// More than any lag.
-    static final long UNLIMITED = Long.MAX_VALUE / 2;
+    static final long UNLIMITED_BYTES = Long.MAX_VALUE / 2;
 
     private static final long NO_FILE = -1;
 
     private final LongSupplier journalEnd;
     private final BacklogLimits limits;
     private final List<LongConsumer> durableListeners = new CopyOnWriteArrayList<>();
-    private Runnable onCongestion = () -> {};
+    private Runnable congestionListener = () -> {};
 
     private volatile long written = NO_FILE;
-    private volatile long reservedBytes = UNLIMITED;
-    private volatile Runnable onReserved = () -> {};
-    private volatile long durable;
+    private volatile long reservedBytes = UNLIMITED_BYTES;
+    private volatile Runnable reservedEndListener = () -> {};
+    private volatile long durableEnd;
     private volatile boolean hasFile;
-    private volatile boolean congested;
-    private volatile long generation;
+    private volatile boolean isCongested;
+    private volatile long resetGeneration;
 
     @GuardedBy("this")
-    private long chunkBase;
+    private long lastChunkStart;
 
     @GuardedBy("this")
-    private long snapshotBytes;
+    private long pendingSnapshotBytes;
 
     /// @param journalEnd the position at which the next record will begin
     FileProgress(LongSupplier journalEnd, BacklogLimits limits) {
@@ -47,7 +47,7 @@ public final class FileProgress {
     /// The position up to which the records are on disk. With `appendfsync no`, this is the position of the last
     /// rewrite or shutdown. It is 0 while the journal's current history cannot be loaded from any file.
     public long durable() {
-        return durable;
+        return durableEnd;
     }
 
     /// The position up to which the records were passed to the operating system: they survive a crash of the process,
@@ -64,14 +64,14 @@ public final class FileProgress {
     }
 
     /// Sets the listener that is called when [#reservedEnd()] may have advanced. It must not block.
-    public void onReserved(Runnable listener) {
-        onReserved = listener;
+    public void setReservedEndListener(Runnable listener) {
+        reservedEndListener = listener;
     }
 
     /// Reports for how many bytes of the journal there is space beyond [#written()].
-    void reserved(long bytes) {
+    void setReservedBytes(long bytes) {
         reservedBytes = bytes;
-        onReserved.run();
+        reservedEndListener.run();
     }
 
     /// Whether a file contains the journal's current history, so that [#durable()] will advance. False without
@@ -82,7 +82,7 @@ public final class FileProgress {
     }
 
     /// How many bytes the file is behind; 0 if there is none.
-    public long lag() {
+    public long lagBytes() {
         long writtenEnd = written;
         return writtenEnd == NO_FILE ? 0 : Math.max(0, journalEnd.getAsLong() - writtenEnd);
     }
@@ -90,92 +90,92 @@ public final class FileProgress {
     /// How many bytes of the journal and of a snapshot are still in memory, waiting to be written to disk. May be
     /// slightly out of date.
     public synchronized long unwrittenBytes() {
-        return snapshotBytes + (written == NO_FILE ? 0 : chunkBase - written);
+        return pendingSnapshotBytes + (written == NO_FILE ? 0 : lastChunkStart - written);
     }
 
     /// Whether the disk is so far behind that writes must pause, to limit the memory that unwritten data takes.
     public boolean isCongested() {
-        return congested;
+        return isCongested;
     }
 
     /// Sets the listener for changes of [#isCongested()]. It is called with locks held, so it must leave the work to
     /// another thread.
-    public void onCongestion(Runnable listener) {
-        onCongestion = listener;
+    public void setCongestionListener(Runnable listener) {
+        congestionListener = listener;
     }
 
     /// Adds a listener for [#durable()]. It is called whenever the position changes. It is also called when waiting
     /// may have become pointless: the file was switched off, the journal was reset, or `appendfsync` changed. It
     /// must not block.
-    public void onDurable(LongConsumer listener) {
+    public void addDurableListener(LongConsumer listener) {
         durableListeners.add(listener);
     }
 
     /// How often the journal was reset. The thread that writes the file may notice a reset late, so its reports are
     /// ignored until they carry the current generation.
-    public long generation() {
-        return generation;
+    public long resetGeneration() {
+        return resetGeneration;
     }
 
-    void writtenTo(long position, long ofGeneration) {
+    void markWrittenTo(long position, long reportedGeneration) {
         synchronized (this) {
-            if (ofGeneration == generation) {
+            if (reportedGeneration == resetGeneration) {
                 written = position;
                 updateCongestion();
             }
         }
-        onReserved.run();
+        reservedEndListener.run();
     }
 
     /// Reports how many bytes of a snapshot are in memory, waiting to be written. They also count towards
     /// [#isCongested()]. Called by the thread that writes the snapshot.
-    public synchronized void snapshotPending(long bytes) {
-        snapshotBytes = bytes;
+    public synchronized void setPendingSnapshotBytes(long bytes) {
+        pendingSnapshotBytes = bytes;
         updateCongestion();
     }
 
-    void durableTo(long position, long ofGeneration) {
+    void markDurableTo(long position, long reportedGeneration) {
         synchronized (this) {
-            if (ofGeneration != generation) {
+            if (reportedGeneration != resetGeneration) {
                 return;
             }
-            durable = position;
+            durableEnd = position;
             hasFile = true;
         }
-        notifyDurable();
+        notifyDurableListeners();
     }
 
-    void withoutFile() {
+    void markNoFile() {
         synchronized (this) {
             written = NO_FILE;
-            durable = 0;
+            durableEnd = 0;
             hasFile = false;
             updateCongestion();
         }
-        notifyDurable();
+        notifyDurableListeners();
     }
 
     /// Called with the journal's lock, when a chunk was added at this position.
-    synchronized void chunkAdded(long base) {
-        chunkBase = base;
+    synchronized void onChunkAdded(long base) {
+        lastChunkStart = base;
         updateCongestion();
     }
 
-    /// Called with the journal's lock, when the journal was reset to this position. [#notifyDurable()] must follow
-    /// without that lock.
-    synchronized void reset(long position) {
-        durable = 0;
+    /// Called with the journal's lock, when the journal was reset to this position. [#notifyDurableListeners()]
+    /// must follow without that lock.
+    synchronized void onJournalReset(long position) {
+        durableEnd = 0;
         hasFile = false;
-        long next = generation + 1;
-        generation = next;
+        long next = resetGeneration + 1;
+        resetGeneration = next;
         if (written != NO_FILE) {
             written = position;
         }
-        chunkAdded(position);
+        onChunkAdded(position);
     }
 
-    void notifyDurable() {
-        long position = durable;
+    void notifyDurableListeners() {
+        long position = durableEnd;
         for (var listener : durableListeners) {
             listener.accept(position);
         }
@@ -186,11 +186,11 @@ public final class FileProgress {
     @GuardedBy("this")
     private void updateCongestion() {
         long lag = unwrittenBytes();
-        boolean before = congested;
-        long lagMax = limits.lowerIfExhausted(LAG_BYTES_MAX);
-        congested = lag > (before ? lagMax / 2 : lagMax);
-        if (congested != before) {
-            onCongestion.run();
+        boolean before = isCongested;
+        long lagMax = limits.capLagIfMemoryExhausted(LAG_BYTES_MAX);
+        isCongested = lag > (before ? lagMax / 2 : lagMax);
+        if (isCongested != before) {
+            congestionListener.run();
         }
     }
 }

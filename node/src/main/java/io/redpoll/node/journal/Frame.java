@@ -34,33 +34,33 @@ public final class Frame {
     public static final int NO_SLOT = 0xffff;
 
     /// The payload is several commands, to be applied as a unit.
-    public static final int TRANSACTION = 1;
+    public static final int FLAG_TRANSACTION = 1;
 
     /// The payload is the 8 bytes of an epoch's number, then the coordinator's name in UTF-8.
-    public static final int EPOCH = 2;
+    public static final int FLAG_EPOCH = 2;
 
     /// The payload means nothing; it only moves the position.
-    public static final int NOOP = 4;
+    public static final int FLAG_NOOP = 4;
 
-    private static final MemorySegment ALL = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
-    private static final VarHandle LENGTH =
+    private static final MemorySegment ALL_MEMORY = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
+    private static final VarHandle LENGTH_HANDLE =
             ValueLayout.JAVA_INT.withOrder(ByteOrder.LITTLE_ENDIAN).varHandle().withInvokeExactBehavior();
 
     private Frame() {}
 
     /// The size of a frame whose payload has `length` bytes, including header and padding.
-    public static int sizeOf(int length) {
+    public static int sizeForPayload(int length) {
         return (HEADER_BYTES + length + 7) & ~7;
     }
 
     /// The payload's length; 0 while the frame is not published.
-    public static int length(long frame) {
-        return (int) LENGTH.getAcquire(ALL, frame);
+    public static int payloadLength(long frame) {
+        return (int) LENGTH_HANDLE.getAcquire(ALL_MEMORY, frame);
     }
 
     /// Bytes from this frame to the next.
     public static int size(long frame) {
-        return sizeOf(length(frame));
+        return sizeForPayload(payloadLength(frame));
     }
 
     /// The record's hash slot: 0–16383, or [#NO_SLOT].
@@ -77,51 +77,51 @@ public final class Frame {
     }
 
     /// Address of the payload.
-    public static long payload(long frame) {
+    public static long payloadAddress(long frame) {
         return frame + HEADER_BYTES;
     }
 
-    static void describe(long frame, int db, int slot, int flags) {
+    static void writeHeader(long frame, int db, int slot, int flags) {
         assert db <= DB_MAX;
         Memory.putInt(frame + 4, (slot & 0xffff) | (db << 16) | (flags << 24));
     }
 
     /// Makes the frame visible to readers by writing its length. The rest of the frame must already be written. Pairs
-    /// with the acquire in [#length(long)].
+    /// with the acquire in [#payloadLength(long)].
     static void publish(long frame, int length) {
-        LENGTH.setRelease(ALL, frame, length);
+        LENGTH_HANDLE.setRelease(ALL_MEMORY, frame, length);
     }
 
     /// Checks the structure of frames from a peer, so that they can be read safely.
     ///
     /// @throws IllegalArgumentException if the bytes are not whole frames
-    public static void requireWhole(long address, long length) {
+    public static void requireWholeFrames(long address, long length) {
         long at = 0;
         while (at < length) {
-            int payload = length - at < HEADER_BYTES ? 0 : length(address + at);
-            if (payload <= 0 || payload > length - at || sizeOf(payload) > length - at) {
+            int payload = length - at < HEADER_BYTES ? 0 : payloadLength(address + at);
+            if (payload <= 0 || payload > length - at || sizeForPayload(payload) > length - at) {
                 throw new IllegalArgumentException("no complete frame at byte %d of %d".formatted(at, length));
             }
-            if ((flags(address + at) & EPOCH) != 0 && !hasValidEpoch(address + at)) {
+            if ((flags(address + at) & FLAG_EPOCH) != 0 && !hasValidEpoch(address + at)) {
                 throw new IllegalArgumentException("no epoch in the frame at byte %d".formatted(at));
             }
-            at += sizeOf(payload);
+            at += sizeForPayload(payload);
         }
     }
 
     private static boolean hasValidEpoch(long frame) {
-        int nameBytes = length(frame) - Long.BYTES;
+        int nameBytes = payloadLength(frame) - Long.BYTES;
         if (nameBytes < 0 || nameBytes > EpochTable.COORDINATOR_BYTES_MAX) {
             return false;
         }
-        var start = epochOf(frame, 0);
+        var start = parseEpochStart(frame, 0);
         return EpochTable.isStorable(start.epoch(), start.coordinator()) && Epochs.isPlausible(start.epoch());
     }
 
     /// Parses an EPOCH frame.
-    static EpochTable.Start epochOf(long frame, long position) {
-        long payload = payload(frame);
-        var name = new byte[length(frame) - Long.BYTES];
+    static EpochTable.Start parseEpochStart(long frame, long position) {
+        long payload = payloadAddress(frame);
+        var name = new byte[payloadLength(frame) - Long.BYTES];
         Memory.copy(payload + Long.BYTES, name, 0, name.length);
         return new EpochTable.Start(Memory.getLong(payload), position, new String(name, StandardCharsets.UTF_8));
     }

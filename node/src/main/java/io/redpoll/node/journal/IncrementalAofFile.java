@@ -7,18 +7,18 @@ import java.util.concurrent.atomic.AtomicLong;
 /// The file to which the log is appended. Used by the writer's thread; another thread may flush it, and any thread may
 /// read its size.
 final class IncrementalAofFile {
-    private final Manifest.Entry entry;
+    private final Manifest.Entry manifestEntry;
     private final Disk.DiskFile file;
-    private final AtomicLong bytes = new AtomicLong();
+    private final AtomicLong fileBytes = new AtomicLong();
     private volatile long syncedBytes;
-    private int crc;
+    private int lastCrc;
 
-    private IncrementalAofFile(Manifest.Entry entry, Disk.DiskFile file, long bytes, int crc) {
-        this.entry = entry;
+    private IncrementalAofFile(Manifest.Entry manifestEntry, Disk.DiskFile file, long fileBytes, int lastCrc) {
+        this.manifestEntry = manifestEntry;
         this.file = file;
-        this.bytes.set(bytes);
-        this.syncedBytes = bytes;
-        this.crc = crc;
+        this.fileBytes.set(fileBytes);
+        this.syncedBytes = fileBytes;
+        this.lastCrc = lastCrc;
     }
 
     /// Continues a file that was loaded. First makes sure that the loaded data is on disk.
@@ -40,35 +40,35 @@ final class IncrementalAofFile {
             long position,
             EpochTable epochs,
             AofBatch batch,
-            AofBatch.FullDisk full)
+            AofBatch.FullDisk fullDiskHandler)
             throws IOException {
         var increment = new IncrementalAofFile(entry, file, 0, 0);
         batch.beginFile(position, epochs.epoch());
         for (var start : epochs.starts()) {
-            batch.add(Annotation.history(start));
+            batch.addLine(Annotation.historyLine(start));
         }
-        batch.addTime();
-        increment.append(batch, full);
+        batch.addTimestampIfChanged();
+        increment.append(batch, fullDiskHandler);
         increment.sync();
         return increment;
     }
 
-    Manifest.Entry entry() {
-        return entry;
+    Manifest.Entry manifestEntry() {
+        return manifestEntry;
     }
 
-    long bytes() {
-        return bytes.get();
+    long fileBytes() {
+        return fileBytes.get();
     }
 
-    void append(AofBatch batch, AofBatch.FullDisk full) throws IOException {
+    void append(AofBatch batch, AofBatch.FullDisk fullDiskHandler) throws IOException {
         long size = batch.bytesToWrite();
-        crc = batch.write(file, crc, full);
-        bytes.addAndGet(size);
+        lastCrc = batch.write(file, lastCrc, fullDiskHandler);
+        fileBytes.addAndGet(size);
     }
 
     void sync() throws IOException {
-        long written = bytes.get();
+        long written = fileBytes.get();
         file.sync();
         syncedBytes = written;
     }
@@ -78,7 +78,7 @@ final class IncrementalAofFile {
     /// @param path the file's current name
     void syncOrTruncate(Disk disk, Path path) throws IOException {
         disk.syncOrTruncate(file, path, syncedBytes);
-        syncedBytes = bytes.get();
+        syncedBytes = fileBytes.get();
     }
 
     void close() throws IOException {

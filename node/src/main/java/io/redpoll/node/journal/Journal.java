@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
 /// frame that is reserved but not yet published delays readers, but never another appender; with a mutex it would be
 /// the other way round.
 ///
-/// A reader that finds nothing may sleep ([Reader#await(long)]). It first sets a field, then checks the tail once more;
-/// appenders reserve first, then read that field. So either the reader sees the new record, or the appender wakes the
-/// reader.
+/// A reader that finds nothing may sleep ([Reader#awaitAppend(long)]). It first sets a field, then checks the tail
+/// once more; appenders reserve first, then read that field. So either the reader sees the new record, or the appender
+/// wakes the reader.
 ///
 /// Chunks are freed when every reader has passed them and the chunks after them have `repl-backlog-size` bytes. The
 /// reader that frees a chunk clears it for reuse. If memory is short, [BacklogLimits] apply as well.
@@ -45,9 +45,9 @@ public final class Journal implements AutoCloseable {
     /// The size of a chunk; a larger record gets a chunk of its own.
     static final int CHUNK_BYTES = 1 << 20;
 
-    private static final int SPARES_MAX = 4;
+    private static final int SPARE_CHUNKS_MAX = 4;
     private static final long SPARES_UNUSED_NS_MAX = TimeUnit.SECONDS.toNanos(2);
-    private static final int FRAMES_COPIED_AT_ONCE_BYTES = 64 << 10;
+    private static final int FRAME_GROUP_BYTES_MAX = 64 << 10;
     private static final VarHandle SLEEPERS;
 
     static {
@@ -65,11 +65,11 @@ public final class Journal implements AutoCloseable {
     private final ChunkMemory memory = new ChunkMemory();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition currentChunkChanged = lock.newCondition();
-    private final FileProgress file;
+    private final FileProgress fileProgress;
 
-    private volatile Chunk current;
-    private volatile boolean active;
-    private volatile boolean isCopy;
+    private volatile Chunk currentChunk;
+    private volatile boolean isActive;
+    private volatile boolean isFedByMaster;
     private volatile JournalConfig config;
     private volatile EpochTable epochs = EpochTable.EMPTY;
     private volatile Reader[] readers = {};
@@ -78,24 +78,24 @@ public final class Journal implements AutoCloseable {
     private volatile int sleepers;
 
     @GuardedBy("lock")
-    private Chunk first;
+    private Chunk oldestChunk;
 
     @GuardedBy("lock")
-    private Chunk walkedChunk;
+    private Chunk publishedEndChunk;
 
     @GuardedBy("lock")
-    private long walkedBytes;
+    private long publishedBytesInChunk;
 
     @GuardedBy("lock")
-    private final ArrayDeque<Chunk> spares = new ArrayDeque<>();
+    private final ArrayDeque<Chunk> spareChunks = new ArrayDeque<>();
 
-    /// The start position of the last chunk at the previous [#trim(long)].
+    /// The start position of the last chunk at the previous [#trimMemory(long)].
     @GuardedBy("lock")
-    private long seenBase;
+    private long chunkStartAtLastTrim;
 
     /// The time at which that position last changed.
     @GuardedBy("lock")
-    private long seenSinceNs;
+    private long chunkUnchangedSinceNs;
 
     @GuardedBy("lock")
     private boolean isClosed;
@@ -111,34 +111,34 @@ public final class Journal implements AutoCloseable {
 
     Journal(JournalConfig config, int chunkBytes, MemoryCeiling ceiling) {
         this.limits = new BacklogLimits(ceiling);
-        this.file = new FileProgress(this::end, limits);
+        this.fileProgress = new FileProgress(this::end, limits);
         this.config = config;
         this.chunkBytes = chunkBytes;
-        first = newChunk(chunkBytes);
-        first.open(0, 0);
-        current = first;
-        walkedChunk = first;
+        oldestChunk = newChunk(chunkBytes);
+        oldestChunk.open(0, 0);
+        currentChunk = oldestChunk;
+        publishedEndChunk = oldestChunk;
     }
 
     /// Whether anybody needs the records. If not, changes need not be appended.
     public boolean isActive() {
-        return active;
+        return isActive;
     }
 
     /// From now on, every change must be appended. Earlier changes are in no journal, so the caller locks a slot
     /// before it relies on the slot's records.
     public void activate() {
-        active = true;
+        isActive = true;
     }
 
     /// Applies the settings that may change while the process runs: the limits of memory, and `appendfsync`.
     public void configure(JournalConfig config) {
         this.config = config;
-        file.notifyDurable(); // with the new `appendfsync`, there may be nothing to wait for
+        fileProgress.notifyDurableListeners(); // with the new `appendfsync`, there may be nothing to wait for
     }
 
     /// `appendfsync`
-    public JournalConfig.Fsync fsync() {
+    public JournalConfig.Fsync fsyncPolicy() {
         return config.fsync();
     }
 
@@ -152,22 +152,23 @@ public final class Journal implements AutoCloseable {
     /// @return the position in bytes since the journal began; never 0
     public long append(int db, int slot, int flags, long address, int length) {
         assert length > 0;
-        int size = Frame.sizeOf(length);
-        var chunk = current;
+        int size = Frame.sizeForPayload(length);
+        var chunk = currentChunk;
         long start = chunk.reserve(size);
         if (start + size > chunk.capacity) {
-            return appendToNext(chunk, start, db, slot, flags, address, length);
+            return appendToNextChunk(chunk, start, db, slot, flags, address, length);
         }
         return write(chunk, start, db, slot, flags, address, length);
     }
 
-    private long appendToNext(Chunk full, long found, int db, int slot, int flags, long address, int length) {
-        int size = Frame.sizeOf(length);
+    private long appendToNextChunk(
+            Chunk full, long reservedOffset, int db, int slot, int flags, long address, int length) {
+        int size = Frame.sizeForPayload(length);
         var chunk = full;
-        long start = found;
+        long start = reservedOffset;
         while (start + size > chunk.capacity) {
             if (start <= chunk.capacity) {
-                chunk = seal(chunk, start, size);
+                chunk = sealAndAddChunk(chunk, start, size);
                 start = 0;
             } else {
                 chunk = awaitSealed(chunk);
@@ -179,26 +180,26 @@ public final class Journal implements AutoCloseable {
 
     private long write(Chunk chunk, long start, int db, int slot, int flags, long address, int length) {
         long frame = chunk.address + start;
-        long end = chunk.base + start + Frame.sizeOf(length);
-        Frame.describe(frame, db, slot, flags);
-        Memory.copy(address, Frame.payload(frame), length);
+        long end = chunk.startPosition + start + Frame.sizeForPayload(length);
+        Frame.writeHeader(frame, db, slot, flags);
+        Memory.copy(address, Frame.payloadAddress(frame), length);
         Frame.publish(frame, length);
         if (sleepers != 0) {
-            wake();
+            wakeAllReaders();
         }
         return end;
     }
 
-    Chunk current() {
-        return current;
+    Chunk currentChunk() {
+        return currentChunk;
     }
 
     /// Called by the one thread whose reservation exceeded the chunk: adds a new chunk, whose first `size` bytes belong
     /// to the caller.
-    Chunk seal(Chunk full, long limit, int size) {
+    Chunk sealAndAddChunk(Chunk full, long limit, int size) {
         var next = addChunk(full, limit, size);
         if (size > chunkBytes) {
-            ChunkMemory.populate(next.address, size);
+            ChunkMemory.prefaultPages(next.address, size);
         }
         return next;
     }
@@ -206,18 +207,18 @@ public final class Journal implements AutoCloseable {
     private Chunk addChunk(Chunk full, long limit, int size) {
         lock.lock();
         try {
-            var spare = size <= chunkBytes ? spares.poll() : null;
+            var spare = size <= chunkBytes ? spareChunks.poll() : null;
             var next = spare != null ? spare : newChunk(Math.max(size, chunkBytes));
-            next.open(full.base + limit, size);
-            full.limit = limit;
+            next.open(full.startPosition + limit, size);
+            full.sealedBytes = limit;
             full.next = next;
-            current = next;
+            currentChunk = next;
             currentChunkChanged.signalAll();
-            dropLaggingReaders(next.base);
+            dropLaggingReaders(next.startPosition);
             if (readers.length == 0 || isShortOfMemory(size)) {
-                recycle(dropConsumedChunks(size));
+                recycleChunks(dropConsumedChunks(size));
             }
-            file.chunkAdded(next.base);
+            fileProgress.onChunkAdded(next.startPosition);
             return next;
         } finally {
             lock.unlock();
@@ -230,28 +231,28 @@ public final class Journal implements AutoCloseable {
         try {
             // The second condition is needed because `full` may have been reused meanwhile, and be the current chunk
             // again.
-            while (current == full && full.tail() > full.capacity) {
+            while (currentChunk == full && full.tail() > full.capacity) {
                 currentChunkChanged.awaitUninterruptibly();
             }
-            return current;
+            return currentChunk;
         } finally {
             lock.unlock();
         }
     }
 
-    private void published() {
+    private void wakeSleepingReaders() {
         if (sleepers != 0) {
-            wake();
+            wakeAllReaders();
         }
     }
 
-    private void wake() {
+    private void wakeAllReaders() {
         for (var reader : readers) {
             reader.wake();
         }
     }
 
-    void countSleepers(int change) {
+    void addToSleeperCount(int change) {
         int ignored = (int) SLEEPERS.getAndAdd(this, change);
     }
 
@@ -263,23 +264,23 @@ public final class Journal implements AutoCloseable {
     /// @throws IllegalArgumentException if `offset` is not the journal's end, or if the bytes are not whole frames;
     ///     nothing was appended
     public long appendFrames(long offset, long address, long length) {
-        requireEnd(offset);
-        Frame.requireWhole(address, length);
-        if (!isCopy) {
-            isCopy = true;
+        requireEndsAt(offset);
+        Frame.requireWholeFrames(address, length);
+        if (!isFedByMaster) {
+            isFedByMaster = true;
         }
         long done = 0;
         while (done < length) {
-            long group = Frame.size(address + done);
-            while (done + group < length) {
-                long longer = group + Frame.size(address + done + group);
-                if (longer > FRAMES_COPIED_AT_ONCE_BYTES) {
+            long groupBytes = Frame.size(address + done);
+            while (done + groupBytes < length) {
+                long longer = groupBytes + Frame.size(address + done + groupBytes);
+                if (longer > FRAME_GROUP_BYTES_MAX) {
                     break;
                 }
-                group = longer;
+                groupBytes = longer;
             }
-            appendGroup(address + done, (int) group);
-            done += group;
+            appendFrameGroup(address + done, (int) groupBytes);
+            done += groupBytes;
         }
         return offset + length;
     }
@@ -287,7 +288,7 @@ public final class Journal implements AutoCloseable {
     /// Checks that frames for this position can be appended.
     ///
     /// @throws IllegalArgumentException if it is not the journal's end
-    public void requireEnd(long offset) {
+    public void requireEndsAt(long offset) {
         if (offset != end()) {
             throw new IllegalArgumentException(
                     "frames for position %d, the journal ends at %d".formatted(offset, end()));
@@ -295,37 +296,37 @@ public final class Journal implements AutoCloseable {
     }
 
     /// Whether the latest records have come from a master, and not from clients of this node.
-    boolean isCopy() {
-        return isCopy;
+    boolean isFedByMaster() {
+        return isFedByMaster;
     }
 
-    private void appendGroup(long address, int group) {
-        var chunk = current;
-        long start = chunk.reserve(group);
-        while (start + group > chunk.capacity) {
+    private void appendFrameGroup(long address, int groupBytes) {
+        var chunk = currentChunk;
+        long start = chunk.reserve(groupBytes);
+        while (start + groupBytes > chunk.capacity) {
             if (start <= chunk.capacity) {
-                chunk = seal(chunk, start, group);
+                chunk = sealAndAddChunk(chunk, start, groupBytes);
                 start = 0;
             } else {
                 chunk = awaitSealed(chunk);
-                start = chunk.reserve(group);
+                start = chunk.reserve(groupBytes);
             }
         }
-        for (int at = 0; at < group; at += Frame.size(address + at)) {
-            addEpochOf(address + at, chunk.base + start + at);
+        for (int at = 0; at < groupBytes; at += Frame.size(address + at)) {
+            addEpochOf(address + at, chunk.startPosition + start + at);
         }
         // Readers reach the later frames only after the first one, whose length is written last.
         long frame = chunk.address + start;
-        Memory.copy(address + 4, frame + 4, group - 4);
-        Frame.publish(frame, Frame.length(address));
-        published();
+        Memory.copy(address + 4, frame + 4, groupBytes - 4);
+        Frame.publish(frame, Frame.payloadLength(address));
+        wakeSleepingReaders();
     }
 
     private void addEpochOf(long frame, long position) {
-        if ((Frame.flags(frame) & Frame.EPOCH) != 0) {
-            var start = Frame.epochOf(frame, position);
-            if (epochs.follows(start.epoch(), start.coordinator())) {
-                epochs = epochs.with(start.epoch(), start.offset(), start.coordinator());
+        if ((Frame.flags(frame) & Frame.FLAG_EPOCH) != 0) {
+            var start = Frame.parseEpochStart(frame, position);
+            if (epochs.canAppendEpoch(start.epoch(), start.coordinator())) {
+                epochs = epochs.withEpoch(start.epoch(), start.offset(), start.coordinator());
             }
         }
     }
@@ -333,12 +334,12 @@ public final class Journal implements AutoCloseable {
     /// The end of the last reservation: where the next record will begin.
     public long end() {
         while (true) {
-            var chunk = current;
-            long base = chunk.base;
+            var chunk = currentChunk;
+            long base = chunk.startPosition;
             long tail = chunk.tail();
             // The tail is beyond the capacity: another thread is about to seal the chunk, and only that thread knows
             // its end.
-            if (tail <= chunk.capacity && chunk == current && base == chunk.base) {
+            if (tail <= chunk.capacity && chunk == currentChunk && base == chunk.startPosition) {
                 return base + tail;
             }
             Thread.onSpinWait();
@@ -351,7 +352,7 @@ public final class Journal implements AutoCloseable {
         lock.lock();
         try {
             advanceToUnpublished();
-            return walkedChunk.base + walkedBytes;
+            return publishedEndChunk.startPosition + publishedBytesInChunk;
         } finally {
             lock.unlock();
         }
@@ -361,38 +362,38 @@ public final class Journal implements AutoCloseable {
     @GuardedBy("lock")
     private void advanceToUnpublished() {
         while (true) {
-            var chunk = walkedChunk;
-            while (walkedBytes < chunk.capacity) {
-                int length = Frame.length(chunk.address + walkedBytes);
+            var chunk = publishedEndChunk;
+            while (publishedBytesInChunk < chunk.capacity) {
+                int length = Frame.payloadLength(chunk.address + publishedBytesInChunk);
                 if (length == 0) {
                     break;
                 }
-                walkedBytes += Frame.sizeOf(length);
+                publishedBytesInChunk += Frame.sizeForPayload(length);
             }
             var next = chunk.next;
-            if (next == null || walkedBytes < chunk.limit) {
+            if (next == null || publishedBytesInChunk < chunk.sealedBytes) {
                 return;
             }
-            walkedChunk = next;
-            walkedBytes = 0;
+            publishedEndChunk = next;
+            publishedBytesInChunk = 0;
         }
     }
 
     /// How much of this journal is in the append-only file.
     public FileProgress file() {
-        return file;
+        return fileProgress;
     }
 
     /// Bytes of memory in use.
     public long memoryBytes() {
-        return memory.held();
+        return memory.allocatedBytes();
     }
 
     /// Position of the oldest byte that a new reader can get.
-    public long heldFrom() {
+    public long backlogStart() {
         lock.lock();
         try {
-            return first.base;
+            return oldestChunk.startPosition;
         } finally {
             lock.unlock();
         }
@@ -413,17 +414,17 @@ public final class Journal implements AutoCloseable {
         if (name.length > EpochTable.COORDINATOR_BYTES_MAX) {
             throw new IllegalArgumentException("a coordinator's name of %d bytes".formatted(name.length));
         }
-        if (!epochs.follows(epoch, coordinator)) {
+        if (!epochs.canAppendEpoch(epoch, coordinator)) {
             throw new IllegalArgumentException("epoch %d is not newer than %d".formatted(epoch, epochs.epoch()));
         }
-        isCopy = false;
+        isFedByMaster = false;
         int length = Long.BYTES + name.length;
         try (var arena = Arena.ofConfined()) {
             long payload = arena.allocate(length, 8).address();
             Memory.putLong(payload, epoch);
             Memory.copy(name, 0, payload + Long.BYTES, name.length);
-            long end = append(0, Frame.NO_SLOT, Frame.EPOCH, payload, length);
-            epochs = epochs.with(epoch, end - Frame.sizeOf(length), coordinator);
+            long end = append(0, Frame.NO_SLOT, Frame.FLAG_EPOCH, payload, length);
+            epochs = epochs.withEpoch(epoch, end - Frame.sizeForPayload(length), coordinator);
             return end;
         }
     }
@@ -438,61 +439,61 @@ public final class Journal implements AutoCloseable {
             for (var reader : readers) {
                 reader.markLost();
             }
-            var last = current;
-            last.limit = Math.min(last.close(), last.capacity);
+            var last = currentChunk;
+            last.sealedBytes = Math.min(last.close(), last.capacity);
             var fresh = newChunk(chunkBytes);
             fresh.open(offset, 0);
-            for (@Nullable Chunk chunk = first; chunk != null; chunk = chunk.next) {
-                drop(chunk, dropped);
+            for (@Nullable Chunk chunk = oldestChunk; chunk != null; chunk = chunk.next) {
+                dropChunk(chunk, dropped);
             }
-            first = fresh;
-            walkedChunk = fresh;
-            walkedBytes = 0;
-            current = fresh;
+            oldestChunk = fresh;
+            publishedEndChunk = fresh;
+            publishedBytesInChunk = 0;
+            currentChunk = fresh;
             this.epochs = epochs;
-            file.reset(offset);
+            fileProgress.onJournalReset(offset);
             currentChunkChanged.signalAll();
-            recycle(dropped);
+            recycleChunks(dropped);
         } finally {
             lock.unlock();
         }
-        wake();
-        file.notifyDurable(); // nobody needs to wait for the old history
+        wakeAllReaders();
+        fileProgress.notifyDurableListeners(); // nobody needs to wait for the old history
     }
 
     /// Creates a reader for a replica. `from` must be the start of a frame that is still in memory, or the
     /// journal's end.
     ///
     /// @return null if the position is not available
-    public @Nullable Reader reader(long from) {
-        return reader(from, true);
+    public @Nullable Reader openReader(long from) {
+        return openReader(from, true);
     }
 
     /// @param isDroppable whether the reader is dropped if it is too far behind
     @Nullable
-    Reader reader(long from, boolean isDroppable) {
+    Reader openReader(long from, boolean isDroppable) {
         lock.lock();
         try {
-            if (from < first.base) {
+            if (from < oldestChunk.startPosition) {
                 return null;
             }
-            var chunk = first;
-            while (chunk.isSealed() && from > chunk.end() && chunk.next != null) {
+            var chunk = oldestChunk;
+            while (chunk.isSealed() && from > chunk.endPosition() && chunk.next != null) {
                 chunk = chunk.next;
             }
             long offset = 0;
-            while (chunk.base + offset < from) {
-                int length = offset < chunk.capacity ? Frame.length(chunk.address + offset) : 0;
+            while (chunk.startPosition + offset < from) {
+                int length = offset < chunk.capacity ? Frame.payloadLength(chunk.address + offset) : 0;
                 if (length == 0) {
                     return null;
                 }
-                offset += Frame.sizeOf(length);
+                offset += Frame.sizeForPayload(length);
             }
-            if (chunk.base + offset != from) {
+            if (chunk.startPosition + offset != from) {
                 return null;
             }
             var reader = new Reader(this, chunk, offset, isDroppable);
-            chunk.pins++;
+            chunk.readerCount++;
             var more = Arrays.copyOf(readers, readers.length + 1);
             more[readers.length] = reader;
             readers = more;
@@ -504,7 +505,7 @@ public final class Journal implements AutoCloseable {
 
     /// Moves a reader that has read all of its chunk to the next one. Frees what is no longer needed.
     @Nullable
-    Chunk advance(Reader reader, Chunk passed) {
+    Chunk advanceReader(Reader reader, Chunk passed) {
         List<Chunk> dropped;
         Chunk next;
         lock.lock();
@@ -513,19 +514,19 @@ public final class Journal implements AutoCloseable {
             if (next == null || reader.isLost()) {
                 return null;
             }
-            if (passed == walkedChunk) {
+            if (passed == publishedEndChunk) {
                 // The reader has passed every frame of this chunk, so all of them are published.
-                walkedChunk = next;
-                walkedBytes = 0;
+                publishedEndChunk = next;
+                publishedBytesInChunk = 0;
             }
-            next.pins++;
+            next.readerCount++;
             reader.setChunk(next);
             dropped = new ArrayList<>(dropConsumedChunks(0));
             unpin(passed, dropped);
         } finally {
             lock.unlock();
         }
-        recycle(dropped);
+        recycleChunks(dropped);
         return next;
     }
 
@@ -540,24 +541,24 @@ public final class Journal implements AutoCloseable {
         } finally {
             lock.unlock();
         }
-        recycle(dropped);
+        recycleChunks(dropped);
     }
 
     private void unpin(Chunk chunk, List<Chunk> dropped) {
-        chunk.pins--;
-        if (chunk.dropped && chunk.pins == 0) {
+        chunk.readerCount--;
+        if (chunk.isDropped && chunk.readerCount == 0) {
             dropped.add(chunk);
         }
     }
 
     /// Frees unused spare chunks, and further memory if the process is short of it. Called periodically.
-    public void trim(long nowNs) {
+    public void trimMemory(long nowNs) {
         lock.lock();
         try {
-            if (seenBase != current.base) {
-                seenBase = current.base;
-                seenSinceNs = nowNs;
-            } else if (nowNs - seenSinceNs > SPARES_UNUSED_NS_MAX) {
+            if (chunkStartAtLastTrim != currentChunk.startPosition) {
+                chunkStartAtLastTrim = currentChunk.startPosition;
+                chunkUnchangedSinceNs = nowNs;
+            } else if (nowNs - chunkUnchangedSinceNs > SPARES_UNUSED_NS_MAX) {
                 freeSpares();
             }
             boolean isGraceOver = limits.isGraceOver(nowNs);
@@ -565,31 +566,31 @@ public final class Journal implements AutoCloseable {
                 return;
             }
             sealLargeChunk();
-            dropLaggingReaders(current.base);
+            dropLaggingReaders(currentChunk.startPosition);
             if (isGraceOver) {
                 for (var reader : readers) {
-                    reader.markLostIfBefore(current.base - limits.lagBytesMax());
+                    reader.markLostIfBefore(currentChunk.startPosition - limits.lagBytesMax());
                 }
             }
-            recycle(dropConsumedChunks(0));
+            recycleChunks(dropConsumedChunks(0));
         } finally {
             lock.unlock();
         }
-        wake(); // so that readers leave the sealed chunk
+        wakeAllReaders(); // so that readers leave the sealed chunk
     }
 
     private boolean isShortOfMemory(long neededBytes) {
-        long held = memory.held();
+        long held = memory.allocatedBytes();
         return limits.backlogBytesMax(held - neededBytes) < held;
     }
 
     /// Adds an empty chunk after a large record, because the last chunk cannot be freed.
     @GuardedBy("lock")
     private void sealLargeChunk() {
-        var last = current;
+        var last = currentChunk;
         // The record fills its chunk, so the first further reservation finds the tail at the capacity.
         if (last.capacity > chunkBytes && last.reserve(Frame.HEADER_BYTES) == last.capacity) {
-            seal(last, last.capacity, 0);
+            sealAndAddChunk(last, last.capacity, 0);
         }
     }
 
@@ -608,29 +609,31 @@ public final class Journal implements AutoCloseable {
     /// @param neededBytes memory that is about to be filled
     @GuardedBy("lock")
     private List<Chunk> dropConsumedChunks(long neededBytes) {
-        long keptFrom = current.base - limits.backlogBytesMax(current.base - first.base - neededBytes);
+        long keptFrom = currentChunk.startPosition
+                - limits.backlogBytesMax(currentChunk.startPosition - oldestChunk.startPosition - neededBytes);
         List<Chunk> dropped = List.of();
         while (true) {
-            var oldest = first;
+            var oldest = oldestChunk;
             var next = oldest.next;
             if (next == null
-                    || (oldest.base >= keptFrom && current.base - oldest.end() < config.backlogBytes())
-                    || isNeeded(oldest)) {
+                    || (oldest.startPosition >= keptFrom
+                            && currentChunk.startPosition - oldest.endPosition() < config.backlogBytes())
+                    || hasActiveReader(oldest)) {
                 return dropped;
             }
             advanceToUnpublished();
-            if (walkedChunk == oldest) {
+            if (publishedEndChunk == oldest) {
                 return dropped; // an append to it is still in progress
             }
             if (dropped.isEmpty()) {
                 dropped = new ArrayList<>();
             }
-            first = next;
-            drop(oldest, dropped);
+            oldestChunk = next;
+            dropChunk(oldest, dropped);
         }
     }
 
-    private boolean isNeeded(Chunk chunk) {
+    private boolean hasActiveReader(Chunk chunk) {
         for (var reader : readers) {
             if (!reader.isLost() && reader.chunk() == chunk) {
                 return true;
@@ -639,23 +642,23 @@ public final class Journal implements AutoCloseable {
         return false;
     }
 
-    private static void drop(Chunk chunk, List<Chunk> dropped) {
-        chunk.dropped = true;
-        if (chunk.pins == 0) {
+    private static void dropChunk(Chunk chunk, List<Chunk> dropped) {
+        chunk.isDropped = true;
+        if (chunk.readerCount == 0) {
             dropped.add(chunk);
         }
     }
 
-    private void recycle(List<Chunk> dropped) {
+    private void recycleChunks(List<Chunk> dropped) {
         for (var chunk : dropped) {
-            if (chunk.capacity != chunkBytes || spareCount() >= SPARES_MAX) {
+            if (chunk.capacity != chunkBytes || spareCount() >= SPARE_CHUNKS_MAX) {
                 memory.free(chunk.address, chunk.capacity);
                 continue;
             }
-            Memory.fill(chunk.address, chunk.limit, (byte) 0);
+            Memory.fill(chunk.address, chunk.sealedBytes, (byte) 0);
             lock.lock();
             try {
-                spares.add(chunk);
+                spareChunks.add(chunk);
             } finally {
                 lock.unlock();
             }
@@ -664,16 +667,16 @@ public final class Journal implements AutoCloseable {
 
     @GuardedBy("lock")
     private void freeSpares() {
-        for (var chunk : spares) {
+        for (var chunk : spareChunks) {
             memory.free(chunk.address, chunk.capacity);
         }
-        spares.clear();
+        spareChunks.clear();
     }
 
     private int spareCount() {
         lock.lock();
         try {
-            return spares.size();
+            return spareChunks.size();
         } finally {
             lock.unlock();
         }
@@ -690,7 +693,7 @@ public final class Journal implements AutoCloseable {
         try {
             assert readers.length == 0 : "readers are still open";
             isClosed = true;
-            for (@Nullable Chunk chunk = first; chunk != null; chunk = chunk.next) {
+            for (@Nullable Chunk chunk = oldestChunk; chunk != null; chunk = chunk.next) {
                 memory.free(chunk.address, chunk.capacity);
             }
             freeSpares();

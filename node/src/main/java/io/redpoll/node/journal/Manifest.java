@@ -28,14 +28,14 @@ import org.jspecify.annotations.Nullable;
 /// @param history files that will be removed
 public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry> history) {
     static final Manifest EMPTY = new Manifest(null, List.of(), List.of());
-    static final String TEMPORARY = "temp-";
+    static final String TEMPORARY_PREFIX = "temp-";
 
     /// Room for 15,000 files with the longest names. With the pauses between unfinished rewrites, these take years.
-    static final int BYTES_MAX = 4 << 20;
+    static final int FILE_BYTES_MAX = 4 << 20;
 
-    private static final String HEAD = Annotation.MARK + "manifest ";
-    private static final Pattern HEAD_LINE = Pattern.compile(HEAD + "crc=([0-9a-f]{8})\n");
-    private static final Pattern LINE =
+    private static final String HEADER_PREFIX = Annotation.LINE_PREFIX + "manifest ";
+    private static final Pattern HEADER_PATTERN = Pattern.compile(HEADER_PREFIX + "crc=([0-9a-f]{8})\n");
+    private static final Pattern ENTRY_PATTERN =
             Pattern.compile("file (?:\"([^\"\\\\]+)\"|([^\" ]+)) seq ([0-9]{1,18}) type ([bih])(?: .*)?");
 
     /// One file.
@@ -66,7 +66,7 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
     }
 
     /// This manifest with a new base and the `kept` increments. All other files become history.
-    Manifest rebased(Entry newBase, List<Entry> kept) {
+    Manifest withNewBase(Entry newBase, List<Entry> kept) {
         var old = new ArrayList<>(history);
         if (base != null) {
             old.add(base);
@@ -80,60 +80,64 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
     }
 
     /// The log without the increments after `last`, which become history.
-    Manifest upTo(Entry last) {
+    Manifest upToIncrement(Entry last) {
         int count = increments.indexOf(last) + 1;
         var old = new ArrayList<>(history);
         old.addAll(increments.subList(count, increments.size()));
         return new Manifest(base, List.copyOf(increments.subList(0, count)), List.copyOf(old));
     }
 
-    static String nameFor(String prefix) {
+    static String fileNameFor(String prefix) {
         return prefix + ".manifest";
     }
 
     /// The manifest in `directory`; [#EMPTY] if there is none.
     static Manifest read(Disk disk, Path directory, String prefix) throws IOException {
-        return readFile(disk, directory.resolve(nameFor(prefix)), prefix, true);
+        return readFile(disk, directory.resolve(fileNameFor(prefix)), prefix, true);
     }
 
     /// Like [#read], but the checksum may be wrong.
-    static Manifest readEdited(Disk disk, Path directory, String prefix) throws IOException {
-        return readFile(disk, directory.resolve(nameFor(prefix)), prefix, false);
+    static Manifest readIgnoringChecksum(Disk disk, Path directory, String prefix) throws IOException {
+        return readFile(disk, directory.resolve(fileNameFor(prefix)), prefix, false);
     }
 
-    static Manifest readFile(Disk disk, Path path, String prefix, boolean verifies) throws IOException {
+    static Manifest readFile(Disk disk, Path path, String prefix, boolean comparesChecksum) throws IOException {
         if (!disk.exists(path)) {
             return EMPTY;
         }
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(path, arena);
-            if (mapped.byteSize() > BYTES_MAX) {
-                throw new JournalException("%s is larger than %d bytes.".formatted(path, BYTES_MAX));
+            if (mapped.byteSize() > FILE_BYTES_MAX) {
+                throw new JournalException("%s is larger than %d bytes.".formatted(path, FILE_BYTES_MAX));
             }
             byte[] bytes = mapped.toArray(ValueLayout.JAVA_BYTE);
-            verify(path, new String(bytes, StandardCharsets.ISO_8859_1), verifies);
+            verifyHeader(path, new String(bytes, StandardCharsets.ISO_8859_1), comparesChecksum);
             return parse(path, new String(bytes, StandardCharsets.UTF_8));
         } catch (JournalException damaged) {
-            throw new JournalException(damaged.getMessage() + " " + AofEdits.remedy(path.resolveSibling(""), prefix));
+            throw new JournalException(
+                    damaged.getMessage() + " " + AofEdits.repairAdvice(path.resolveSibling(""), prefix));
         }
     }
 
     /// @param bytes one character for each byte of the file
-    private static void verify(Path path, String bytes, boolean comparesChecksum) throws JournalException {
-        var head = HEAD_LINE.matcher(bytes);
+    private static void verifyHeader(Path path, String bytes, boolean comparesChecksum) throws JournalException {
+        var head = HEADER_PATTERN.matcher(bytes);
         if (!head.lookingAt()) {
             // If its line feed is damaged, the first line is a comment that hides the first file.
-            if (Annotation.resemblesOurs(bytes.lines().findFirst().orElse(""))) {
-                throw damaged(path, 1, "is not \"" + HEAD + "crc=CHECKSUM\"");
+            if (Annotation.looksLikeAnnotation(bytes.lines().findFirst().orElse(""))) {
+                throw damagedLineError(path, 1, "is not \"" + HEADER_PREFIX + "crc=CHECKSUM\"");
             }
-        } else if (comparesChecksum && !head.group(1).equals(sumOf(bytes.substring(head.end())))) {
-            throw damaged(path, 1, "has a checksum that does not match the other lines");
+        } else if (comparesChecksum && !head.group(1).equals(checksumOf(bytes.substring(head.end())))) {
+            throw damagedLineError(path, 1, "has a checksum that does not match the other lines");
         }
     }
 
-    private static String sumOf(String lines) {
-        return AnnotationChecksum.digits(
-                new AnnotationChecksum().after(0).add(HEAD).add(lines).value());
+    private static String checksumOf(String lines) {
+        return AnnotationChecksum.toHex(new AnnotationChecksum()
+                .startAfter(0)
+                .add(HEADER_PREFIX)
+                .add(lines)
+                .value());
     }
 
     static Manifest parse(Path path, String text) throws JournalException {
@@ -146,25 +150,25 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
             if (line.isBlank() || line.startsWith("#")) {
                 continue;
             }
-            var match = LINE.matcher(line);
+            var match = ENTRY_PATTERN.matcher(line);
             if (!match.matches()) {
-                throw damaged(path, number, "is not \"file NAME seq NUMBER type b|i|h\"");
+                throw damagedLineError(path, number, "is not \"file NAME seq NUMBER type b|i|h\"");
             }
             var name = match.group(1) != null ? match.group(1) : match.group(2);
             if (name.indexOf('/') >= 0) {
-                throw damaged(path, number, "names a file outside the directory");
+                throw damagedLineError(path, number, "names a file outside the directory");
             }
             var entry = new Entry(name, Long.parseLong(match.group(3)));
             switch (match.group(4)) {
                 case "b" -> {
                     if (base != null) {
-                        throw damaged(path, number, "names a second base");
+                        throw damagedLineError(path, number, "names a second base");
                     }
                     base = entry;
                 }
                 case "i" -> {
                     if (!increments.isEmpty() && increments.getLast().sequence() >= entry.sequence()) {
-                        throw damaged(path, number, "has a sequence number that does not ascend");
+                        throw damagedLineError(path, number, "has a sequence number that does not ascend");
                     }
                     increments.add(entry);
                 }
@@ -174,22 +178,22 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
         return new Manifest(base, List.copyOf(increments), List.copyOf(history));
     }
 
-    private static JournalException damaged(Path path, int line, String what) {
+    private static JournalException damagedLineError(Path path, int line, String what) {
         return new JournalException("%s: line %d %s.".formatted(path, line, what));
     }
 
-    String text() {
+    String toFileText() {
         var text = new StringBuilder();
         if (base != null) {
-            line(text, base, 'b');
+            appendEntryLine(text, base, 'b');
         }
-        history.forEach(entry -> line(text, entry, 'h'));
-        increments.forEach(entry -> line(text, entry, 'i'));
-        var sum = sumOf(new String(text.toString().getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1));
-        return text.insert(0, HEAD + "crc=" + sum + "\n").toString();
+        history.forEach(entry -> appendEntryLine(text, entry, 'h'));
+        increments.forEach(entry -> appendEntryLine(text, entry, 'i'));
+        var sum = checksumOf(new String(text.toString().getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1));
+        return text.insert(0, HEADER_PREFIX + "crc=" + sum + "\n").toString();
     }
 
-    private static void line(StringBuilder text, Entry entry, char type) {
+    private static void appendEntryLine(StringBuilder text, Entry entry, char type) {
         var name = entry.name().indexOf(' ') < 0 ? entry.name() : '"' + entry.name() + '"';
         text.append("file ").append(name).append(" seq ").append(entry.sequence());
         text.append(" type ").append(type).append('\n');
@@ -197,17 +201,17 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
 
     /// Replaces the manifest in `directory`: atomic, and durable when this returns.
     void save(Disk disk, Path directory, String prefix) throws IOException {
-        disk.replace(directory.resolve(nameFor(prefix)), text());
+        disk.replaceAtomically(directory.resolve(fileNameFor(prefix)), toFileText());
     }
 
     /// Deletes the history files, and then removes their lines from the manifest.
-    Manifest withoutHistory(Disk disk, Path directory, String prefix) throws IOException {
+    Manifest deleteHistoryFiles(Disk disk, Path directory, String prefix) throws IOException {
         if (history.isEmpty()) {
             return this;
         }
         for (var entry : history) {
             disk.delete(directory.resolve(entry.name()));
-            AofEdits.forget(disk, directory.resolve(entry.name()));
+            AofEdits.deleteAcceptedMarker(disk, directory.resolve(entry.name()));
         }
         var rest = new Manifest(base, increments, List.of());
         try {

@@ -23,9 +23,9 @@ import java.util.zip.CRC32C;
 /// @param promisedEpoch older epochs are refused; 0 before the first promise
 /// @param coordinator the coordinator to which that epoch was promised; empty before the first
 public record NodeState(String nodeId, String shardId, long promisedEpoch, String coordinator) {
-    public static final String FILE = "node.state";
+    public static final String FILE_NAME = "node.state";
 
-    private static final String HEAD = "redpoll-node-state 1\n";
+    private static final String HEADER_LINE = "redpoll-node-state 1\n";
 
     public NodeState {
         if (!nodeId.matches("[0-9a-f]{40}")) {
@@ -39,8 +39,8 @@ public record NodeState(String nodeId, String shardId, long promisedEpoch, Strin
     /// Reads the state from `directory`. If there is no file, creates the state of a new node and saves it durably.
     ///
     /// @throws JournalException if the file is damaged: a node that forgot its promises must not rejoin its shard
-    public static NodeState open(Path directory, Disk disk, RandomGenerator random) throws IOException {
-        var path = directory.resolve(FILE);
+    public static NodeState readOrCreate(Path directory, Disk disk, RandomGenerator random) throws IOException {
+        var path = directory.resolve(FILE_NAME);
         if (disk.exists(path)) {
             return read(path, disk);
         }
@@ -56,18 +56,18 @@ public record NodeState(String nodeId, String shardId, long promisedEpoch, Strin
         return new NodeState(nodeId, id, promisedEpoch, coordinator);
     }
 
-    public NodeState withPromise(long epoch, String to) {
-        return new NodeState(nodeId, shardId, epoch, to);
+    public NodeState withPromise(long epoch, String promisedTo) {
+        return new NodeState(nodeId, shardId, epoch, promisedTo);
     }
 
     /// Replaces the file: atomic, and durable when this returns.
     public void save(Path directory, Disk disk) throws IOException {
-        disk.replace(directory.resolve(FILE), text());
+        disk.replaceAtomically(directory.resolve(FILE_NAME), toFileText());
     }
 
-    private String text() {
-        var lines = HEAD + "node " + nodeId + "\nshard " + shardId + "\npromised " + promisedEpoch + "\ncoordinator "
-                + coordinator + "\n";
+    private String toFileText() {
+        var lines = HEADER_LINE + "node " + nodeId + "\nshard " + shardId + "\npromised " + promisedEpoch
+                + "\ncoordinator " + coordinator + "\n";
         return lines + "crc " + crcOf(lines) + "\n";
     }
 
@@ -82,11 +82,11 @@ public record NodeState(String nodeId, String shardId, long promisedEpoch, Strin
         try {
             var lines = text.split("\n", -1);
             var state = new NodeState(
-                    after("node ", lines[1]),
-                    after("shard ", lines[2]),
-                    Long.parseLong(after("promised ", lines[3])),
-                    after("coordinator ", lines[4]));
-            if (state.text().equals(text)) {
+                    valueAfterPrefix("node ", lines[1]),
+                    valueAfterPrefix("shard ", lines[2]),
+                    Long.parseLong(valueAfterPrefix("promised ", lines[3])),
+                    valueAfterPrefix("coordinator ", lines[4]));
+            if (state.toFileText().equals(text)) {
                 return state;
             }
         } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException damaged) {
@@ -98,7 +98,7 @@ public record NodeState(String nodeId, String shardId, long promisedEpoch, Strin
                         .formatted(path));
     }
 
-    private static String after(String name, String line) {
+    private static String valueAfterPrefix(String name, String line) {
         if (!line.startsWith(name)) {
             throw new IllegalArgumentException(line);
         }

@@ -14,10 +14,10 @@ import java.util.logging.Logger;
 public record OutdatedMark(JournalConfig config, Disk disk) {
     private static final Logger LOG = Logger.getLogger(OutdatedMark.class.getName());
 
-    /// Like [#set(String)], but only logs a failure.
-    public void setOrWarn(String shardId) {
+    /// Like [#write(String)], but only logs a failure.
+    public void writeOrWarn(String shardId) {
         try {
-            set(shardId);
+            write(shardId);
         } catch (IOException e) {
             LOG.log(
                     Level.WARNING,
@@ -27,31 +27,31 @@ public record OutdatedMark(JournalConfig config, Disk disk) {
     }
 
     /// Marks the log as it is now, if there is one. No writer may be using it.
-    void set(String shardId) throws IOException {
-        var manifest = Manifest.read(disk, config.path(), config.appendFile());
-        if (!manifest.increments().isEmpty() && !isSet(manifest)) {
-            disk.replace(path(), endOf(manifest) + shardId);
+    void write(String shardId) throws IOException {
+        var manifest = Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
+        if (!manifest.increments().isEmpty() && !appliesTo(manifest)) {
+            disk.replaceAtomically(markPath(), describeLogEnd(manifest) + shardId);
         }
     }
 
-    boolean isSet(Manifest manifest) throws IOException {
+    boolean appliesTo(Manifest manifest) throws IOException {
         return !manifest.increments().isEmpty()
-                && disk.exists(path())
-                && disk.readText(path()).startsWith(endOf(manifest));
+                && disk.exists(markPath())
+                && disk.readText(markPath()).startsWith(describeLogEnd(manifest));
     }
 
     /// The shard in a mark that is set.
-    public String shardId() throws IOException {
-        var text = disk.readText(path());
+    public String readShardId() throws IOException {
+        var text = disk.readText(markPath());
         return text.substring(text.indexOf('\n') + 1);
     }
 
-    private String endOf(Manifest manifest) throws IOException {
+    private String describeLogEnd(Manifest manifest) throws IOException {
         var name = manifest.increments().getLast().name();
-        return name + " bytes=" + disk.size(config.path().resolve(name)) + "\n";
+        return name + " bytes=" + disk.size(config.appendDirectoryPath().resolve(name)) + "\n";
     }
 
-    private Path path() {
-        return config.path().resolve(config.appendFile() + ".outdated");
+    private Path markPath() {
+        return config.appendDirectoryPath().resolve(config.appendFileName() + ".outdated");
     }
 }

@@ -17,25 +17,25 @@ import org.jspecify.annotations.Nullable;
 public final class Reader implements AutoCloseable {
     private final Journal journal;
     private final boolean isDroppable;
-    private final AtomicBoolean asleep = new AtomicBoolean();
+    private final AtomicBoolean isAsleep = new AtomicBoolean();
 
     /// The chunk that this reader keeps in memory; changed under the journal's lock.
     private Chunk chunk;
 
-    private long offset;
-    private int length;
+    private long offsetInChunk;
+    private int polledBytes;
     private volatile long position;
-    private volatile boolean lost;
-    private volatile @Nullable Thread sleeper;
-    private final Runnable unpark = this::unparkSleeper;
-    private volatile Runnable onWake = unpark;
-    private boolean closed;
+    private volatile boolean isLost;
+    private volatile @Nullable Thread sleepingThread;
+    private final Runnable unparkTask = this::unparkSleeper;
+    private volatile Runnable onWake = unparkTask;
+    private boolean isClosed;
 
-    Reader(Journal journal, Chunk chunk, long offset, boolean isDroppable) {
+    Reader(Journal journal, Chunk chunk, long offsetInChunk, boolean isDroppable) {
         this.journal = journal;
         this.chunk = chunk;
-        this.offset = offset;
-        this.position = chunk.base + offset;
+        this.offsetInChunk = offsetInChunk;
+        this.position = chunk.startPosition + offsetInChunk;
         this.isDroppable = isDroppable;
     }
 
@@ -44,36 +44,36 @@ public final class Reader implements AutoCloseable {
     /// @param bytesMax the most bytes to return at once; a larger frame is returned alone
     /// @return false if there is nothing new, or the reader [is lost][#isLost()]
     public boolean poll(int bytesMax) {
-        offset += length;
-        length = 0;
-        if (lost) {
+        offsetInChunk += polledBytes;
+        polledBytes = 0;
+        if (isLost) {
             return false;
         }
-        position = chunk.base + offset;
+        position = chunk.startPosition + offsetInChunk;
         while (true) {
-            length = publishedBytes(bytesMax);
-            if (length > 0) {
+            polledBytes = publishedBytes(bytesMax);
+            if (polledBytes > 0) {
                 return true;
             }
-            if (offset < chunk.limit) {
+            if (offsetInChunk < chunk.sealedBytes) {
                 return false;
             }
-            var next = journal.advance(this, chunk);
+            var next = journal.advanceReader(this, chunk);
             if (next == null) {
                 return false;
             }
-            offset = 0;
+            offsetInChunk = 0;
         }
     }
 
     private int publishedBytes(int bytesMax) {
         long found = 0;
-        while (offset + found < chunk.capacity) {
-            int payload = Frame.length(chunk.address + offset + found);
+        while (offsetInChunk + found < chunk.capacity) {
+            int payload = Frame.payloadLength(chunk.address + offsetInChunk + found);
             if (payload == 0) {
                 break;
             }
-            int size = Frame.sizeOf(payload);
+            int size = Frame.sizeForPayload(payload);
             if (found > 0 && found + size > bytesMax) {
                 break;
             }
@@ -83,13 +83,13 @@ public final class Reader implements AutoCloseable {
     }
 
     /// Address of the frames of the last successful poll, valid until the next poll or close.
-    public long address() {
-        return chunk.address + offset;
+    public long polledAddress() {
+        return chunk.address + offsetInChunk;
     }
 
     /// Bytes of the frames of the last poll; 0 after one that found nothing.
-    public int length() {
-        return length;
+    public int polledBytes() {
+        return polledBytes;
     }
 
     /// Position of the first frame of the last poll; if it found nothing, of the next frame to come.
@@ -98,43 +98,43 @@ public final class Reader implements AutoCloseable {
     }
 
     /// Position after the frames of the last poll.
-    public long end() {
-        return position + length;
+    public long endPosition() {
+        return position + polledBytes;
     }
 
     /// Whether the next bytes are not available any more, because the reader fell too far behind or the journal was
     /// reset. This is final; close the reader. Frames of the last poll may still be read until then.
     public boolean isLost() {
-        return lost;
+        return isLost;
     }
 
     /// Sleeps until something is appended after the last poll, the reader is lost, or the time has passed. May return
     /// early.
-    public void await(long nanos) {
-        await(nanos, () -> false);
+    public void awaitAppend(long nanos) {
+        awaitAppend(nanos, () -> false);
     }
 
-    /// Like [#await(long)], but returns at once if there is other work. A thread that creates such work calls [#wake()]
-    /// afterwards.
-    public void await(long nanos, BooleanSupplier hasWork) {
-        sleeper = Thread.currentThread();
-        if (sleep(unpark) && !hasWork.getAsBoolean()) {
+    /// Like [#awaitAppend(long)], but returns at once if there is other work. A thread that creates such work
+    /// calls [#wake()] afterwards.
+    public void awaitAppend(long nanos, BooleanSupplier hasWork) {
+        sleepingThread = Thread.currentThread();
+        if (runOnNextAppend(unparkTask) && !hasWork.getAsBoolean()) {
             LockSupport.parkNanos(this, nanos);
         }
         endSleep();
     }
 
-    /// Like [#await(long)] for a thread that must not block: the next append runs a task, once.
+    /// Like [#awaitAppend(long)] for a thread that must not block: the next append runs a task, once.
     ///
     /// @param task run by the thread that appends; must not block
     /// @return false if there may be something to poll already; the task may then run, too
-    public boolean sleep(Runnable task) {
+    public boolean runOnNextAppend(Runnable task) {
         endSleep();
         onWake = task;
-        journal.countSleepers(1);
-        asleep.set(true);
+        journal.addToSleeperCount(1);
+        isAsleep.set(true);
         // Pairs with append, which advances the tail before it checks for sleeping readers.
-        if (!lost && journal.end() == end()) {
+        if (!isLost && journal.end() == endPosition()) {
             return true;
         }
         endSleep();
@@ -142,15 +142,15 @@ public final class Reader implements AutoCloseable {
     }
 
     private void unparkSleeper() {
-        LockSupport.unpark(sleeper);
+        LockSupport.unpark(sleepingThread);
     }
 
     /// Returns whether the reader was asleep.
     private boolean endSleep() {
-        if (!asleep.get() || !asleep.compareAndSet(true, false)) {
+        if (!isAsleep.get() || !isAsleep.compareAndSet(true, false)) {
             return false;
         }
-        journal.countSleepers(-1);
+        journal.addToSleeperCount(-1);
         return true;
     }
 
@@ -170,14 +170,17 @@ public final class Reader implements AutoCloseable {
     }
 
     void markLost() {
-        lost = true;
+        isLost = true;
     }
 
     /// Marks the reader as lost if it is too far behind. Called under the journal's lock. The largest unread record is
     /// not counted, because a single record above the limit does not mean that the reader is slow.
-    void markLostIfLagging(long lagMax, long end) {
-        if (isDroppable && !lost && end - position > lagMax && end - position - largestAhead() > lagMax) {
-            lost = true;
+    void markLostIfLagging(long lagBytesMax, long journalEnd) {
+        if (isDroppable
+                && !isLost
+                && journalEnd - position > lagBytesMax
+                && journalEnd - position - largestUnreadChunkBytes() > lagBytesMax) {
+            isLost = true;
             wake();
         }
     }
@@ -185,11 +188,11 @@ public final class Reader implements AutoCloseable {
     /// Marks the reader as lost if it has not reached a position. Called under the journal's lock.
     void markLostIfBefore(long positionMin) {
         if (isDroppable && position < positionMin) {
-            lost = true;
+            isLost = true;
         }
     }
 
-    private long largestAhead() {
+    private long largestUnreadChunkBytes() {
         long largest = 0;
         for (@Nullable Chunk ahead = chunk; ahead != null; ahead = ahead.next) {
             largest = Math.max(largest, ahead.capacity);
@@ -199,8 +202,8 @@ public final class Reader implements AutoCloseable {
 
     @Override
     public void close() {
-        if (!closed) {
-            closed = true;
+        if (!isClosed) {
+            isClosed = true;
             endSleep();
             journal.close(this, chunk);
         }

@@ -8,9 +8,9 @@ import java.nio.charset.StandardCharsets;
 ///
 /// Used by one thread at a time.
 public final class RecordText {
-    static final byte[] SELECT = bytes("*2\r\n$6\r\nSELECT\r\n$");
-    static final byte[] MULTI = bytes("*1\r\n$5\r\nMULTI\r\n");
-    static final byte[] EXEC = bytes("*1\r\n$4\r\nEXEC\r\n");
+    static final byte[] SELECT_PREFIX = toLatin1("*2\r\n$6\r\nSELECT\r\n$");
+    static final byte[] MULTI = toLatin1("*1\r\n$5\r\nMULTI\r\n");
+    static final byte[] EXEC = toLatin1("*1\r\n$4\r\nEXEC\r\n");
     private static final int NO_DB = -1;
 
     /// Receives the text, piece by piece.
@@ -21,11 +21,11 @@ public final class RecordText {
         void put(long address, int length);
     }
 
-    private int db = NO_DB;
+    private int selectedDb = NO_DB;
 
     /// Makes the next record begin with SELECT, because a new reader does not know the database.
     public void begin() {
-        db = NO_DB;
+        selectedDb = NO_DB;
     }
 
     /// Writes one frame; writes nothing if it is not a command.
@@ -33,37 +33,37 @@ public final class RecordText {
     /// @param frame the address of the frame
     public void write(long frame, Sink to) {
         int flags = Frame.flags(frame);
-        if ((flags & (Frame.EPOCH | Frame.NOOP)) != 0) {
+        if ((flags & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) != 0) {
             return;
         }
-        select(Frame.db(frame), to);
-        if ((flags & Frame.TRANSACTION) == 0) {
-            to.put(Frame.payload(frame), Frame.length(frame));
+        writeSelectIfNeeded(Frame.db(frame), to);
+        if ((flags & Frame.FLAG_TRANSACTION) == 0) {
+            to.put(Frame.payloadAddress(frame), Frame.payloadLength(frame));
             return;
         }
         to.put(MULTI);
-        to.put(Frame.payload(frame), Frame.length(frame));
+        to.put(Frame.payloadAddress(frame), Frame.payloadLength(frame));
         to.put(EXEC);
-        db = selectedIn(frame);
+        selectedDb = dbAfterTransaction(frame);
     }
 
-    private void select(int wanted, Sink to) {
-        if (db != wanted) {
-            db = wanted;
-            to.put(bytes("*2\r\n$6\r\nSELECT\r\n$%d\r\n%d\r\n".formatted(Numbers.lengthOf(wanted), wanted)));
+    private void writeSelectIfNeeded(int wanted, Sink to) {
+        if (selectedDb != wanted) {
+            selectedDb = wanted;
+            to.put(toLatin1("*2\r\n$6\r\nSELECT\r\n$%d\r\n%d\r\n".formatted(Numbers.lengthOf(wanted), wanted)));
         }
     }
 
     /// The database that is selected at the end of a transaction.
-    private static int selectedIn(long frame) {
+    private static int dbAfterTransaction(long frame) {
         int selected = Frame.db(frame);
-        int length = Frame.length(frame);
-        var commands = new RespCursor(Frame.payload(frame), length, _ -> 2);
-        for (long at = commands.read(0); ; at = commands.read(at)) {
+        int length = Frame.payloadLength(frame);
+        var commands = new RespCursor(Frame.payloadAddress(frame), length, _ -> 2);
+        for (long at = commands.readCommand(0); ; at = commands.readCommand(at)) {
             if (at < 0) {
                 return NO_DB;
             }
-            if (commands.is("SELECT", 2)) {
+            if (commands.isCommand("SELECT", 2)) {
                 selected = (int) commands.arguments()[1].toLong();
             }
             if (at == length) {
@@ -72,7 +72,7 @@ public final class RecordText {
         }
     }
 
-    private static byte[] bytes(String text) {
+    private static byte[] toLatin1(String text) {
         return text.getBytes(StandardCharsets.ISO_8859_1);
     }
 }

@@ -18,7 +18,7 @@ public final class ReservingDisk extends ForwardingDisk {
     private static final Logger LOG = Logger.getLogger(ReservingDisk.class.getName());
 
     private static final int RETRIES_BEFORE_WARNING = 1_000;
-    private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long RETRY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final DiskReserve reserve;
 
@@ -32,20 +32,20 @@ public final class ReservingDisk extends ForwardingDisk {
         if (!Manifest.isIncrement(path)) {
             return super.append(path);
         }
-        return new Increment(repeat(() -> super.append(path)), reserve);
+        return new Increment(retryUsingReserve(() -> super.append(path)), reserve);
     }
 
     @Override
-    public void replace(Path path, String text) throws IOException {
-        repeat(() -> {
-            super.replace(path, text); // each attempt writes a new file
+    public void replaceAtomically(Path path, String text) throws IOException {
+        retryUsingReserve(() -> {
+            super.replaceAtomically(path, text); // each attempt writes a new file
             return path;
         });
     }
 
     @Override
     public void rename(Path from, Path to) throws IOException {
-        repeat(() -> {
+        retryUsingReserve(() -> {
             super.rename(from, to);
             return to;
         });
@@ -53,7 +53,7 @@ public final class ReservingDisk extends ForwardingDisk {
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
-        awaitDescriptor(() -> {
+        retryIfOutOfDescriptors(() -> {
             super.syncDirectory(directory);
             return directory;
         });
@@ -61,17 +61,17 @@ public final class ReservingDisk extends ForwardingDisk {
 
     @Override
     public List<String> list(Path directory) throws IOException {
-        return awaitDescriptor(() -> super.list(directory));
+        return retryIfOutOfDescriptors(() -> super.list(directory));
     }
 
     @Override
     public MemorySegment map(Path path, Arena arena) throws IOException {
-        return awaitDescriptor(() -> super.map(path, arena));
+        return retryIfOutOfDescriptors(() -> super.map(path, arena));
     }
 
     @Override
     public void truncate(Path path, long bytes) throws IOException {
-        awaitDescriptor(() -> {
+        retryIfOutOfDescriptors(() -> {
             super.truncate(path, bytes);
             return path;
         });
@@ -81,21 +81,21 @@ public final class ReservingDisk extends ForwardingDisk {
         T run() throws IOException;
     }
 
-    private <T> T repeat(Operation<T> operation) throws IOException {
+    private <T> T retryUsingReserve(Operation<T> operation) throws IOException {
         while (true) {
             try {
-                var result = awaitDescriptor(operation);
+                var result = retryIfOutOfDescriptors(operation);
                 reserve.refillForSmallFiles();
                 return result;
             } catch (IOException e) {
-                reserve.release(e, DiskReserve.Use.SMALL_FILE);
+                reserve.freeSpaceForRetry(e, DiskReserve.Use.SMALL_FILE);
             }
         }
     }
 
     /// Connections that clients cause, as with CLUSTER MEET, may take all file descriptors. The wait has no
     /// limit, because a failure would stop the process. Writes pause meanwhile, as with a slow disk.
-    private static <T> T awaitDescriptor(Operation<T> operation) throws IOException {
+    private static <T> T retryIfOutOfDescriptors(Operation<T> operation) throws IOException {
         for (long retries = 0; ; retries++) {
             try {
                 return operation.run();
@@ -107,7 +107,7 @@ public final class ReservingDisk extends ForwardingDisk {
                 if (retries == RETRIES_BEFORE_WARNING) {
                     LOG.log(Level.WARNING, "Waiting for a file descriptor. Raise ulimit -n: {0}", e.getMessage());
                 }
-                LockSupport.parkNanos(RETRY_NS);
+                LockSupport.parkNanos(RETRY_INTERVAL_NS);
             }
         }
     }
@@ -119,7 +119,7 @@ public final class ReservingDisk extends ForwardingDisk {
                 try {
                     return file.write(bytes);
                 } catch (IOException e) {
-                    reserve.release(e, DiskReserve.Use.LOG);
+                    reserve.freeSpaceForRetry(e, DiskReserve.Use.LOG);
                 }
             }
         }

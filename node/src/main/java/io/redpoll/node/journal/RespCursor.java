@@ -12,67 +12,67 @@ final class RespCursor {
     /// The bytes end within the command.
     static final long INCOMPLETE = -1;
 
-    /// The bytes are not a command; [#errorAt()] says where.
+    /// The bytes are not a command; [#errorOffset()] says where.
     static final long MALFORMED = -2;
 
     /// Slices for more arguments than this are not kept for a shorter command.
-    private static final int REUSED_MAX = 16_384;
+    private static final int REUSED_SLICES_MAX = 16_384;
 
     private final long address;
-    private final long limit;
+    private final long fileBytes;
     private final IntUnaryOperator argumentsNeeded;
     private Slice[] arguments = new Slice[8];
-    private int count;
-    private long errorAt;
-    private long number;
+    private int argumentCount;
+    private long errorOffset;
+    private long headerNumber;
 
-    RespCursor(long address, long limit) {
-        this(address, limit, count -> count);
+    RespCursor(long address, long fileBytes) {
+        this(address, fileBytes, count -> count);
     }
 
     /// @param argumentsNeeded see [CommandSink#argumentsNeeded(int)]
-    RespCursor(long address, long limit, IntUnaryOperator argumentsNeeded) {
+    RespCursor(long address, long fileBytes, IntUnaryOperator argumentsNeeded) {
         this.argumentsNeeded = argumentsNeeded;
         this.address = address;
-        this.limit = limit;
+        this.fileBytes = fileBytes;
         Arrays.setAll(arguments, i -> new Slice());
     }
 
     /// Reads the command that begins at a byte of the file.
     ///
     /// @return the byte after it, [#INCOMPLETE] or [#MALFORMED]
-    long read(long from) {
-        long at = header(from, '*');
+    long readCommand(long from) {
+        long at = readHeader(from, '*');
         if (at < 0) {
             return at;
         }
-        if (number < 1 || number > Integer.MAX_VALUE) { // SREM for SPOP has as many arguments as members
-            return malformed(from);
+        if (headerNumber < 1 || headerNumber > Integer.MAX_VALUE) { // SREM for SPOP has as many arguments as members
+            return markMalformed(from);
         }
-        count = (int) number;
-        int keptMax = argumentsNeeded.applyAsInt(count);
-        if (arguments.length > Math.max(count, REUSED_MAX)) {
-            arguments = Arrays.copyOf(arguments, Math.max(count, REUSED_MAX));
+        argumentCount = (int) headerNumber;
+        int keptMax = argumentsNeeded.applyAsInt(argumentCount);
+        if (arguments.length > Math.max(argumentCount, REUSED_SLICES_MAX)) {
+            arguments = Arrays.copyOf(arguments, Math.max(argumentCount, REUSED_SLICES_MAX));
         }
-        for (int i = 0; i < count; i++) {
+        for (int i = 0; i < argumentCount; i++) {
             long header = at;
-            at = header(at, '$');
+            at = readHeader(at, '$');
             if (at < 0) {
                 return at;
             }
-            if (number > Integer.MAX_VALUE) {
-                return malformed(header);
+            if (headerNumber > Integer.MAX_VALUE) {
+                return markMalformed(header);
             }
-            if (number + 2 > limit - at) {
+            if (headerNumber + 2 > fileBytes - at) {
                 return INCOMPLETE;
             }
             if (i < keptMax) {
-                reserve(i + 1); // grown step by step, because the number may be damaged
-                arguments[i].point(address + at, (int) number);
+                ensureArgumentCapacity(i + 1); // grown step by step, because the number may be damaged
+                arguments[i].point(address + at, (int) headerNumber);
             }
-            at += number;
+            at += headerNumber;
             if (byteAt(at) != '\r' || byteAt(at + 1) != '\n') {
-                return malformed(at);
+                return markMalformed(at);
             }
             at += 2;
         }
@@ -80,40 +80,40 @@ final class RespCursor {
     }
 
     /// Reads a type byte, a whole number that is not negative, and the line's end.
-    private long header(long from, char type) {
-        if (from >= limit) {
+    private long readHeader(long from, char type) {
+        if (from >= fileBytes) {
             return INCOMPLETE;
         }
         if (byteAt(from) != type) {
-            return malformed(from);
+            return markMalformed(from);
         }
         long at = from + 1;
         long value = 0;
-        while (at < limit && byteAt(at) >= '0' && byteAt(at) <= '9') {
+        while (at < fileBytes && byteAt(at) >= '0' && byteAt(at) <= '9') {
             value = value * 10 + (byteAt(at) - '0');
             if (at - from > 10) {
-                return malformed(from);
+                return markMalformed(from);
             }
             at++;
         }
-        if (at == limit) {
+        if (at == fileBytes) {
             return INCOMPLETE;
         }
         if (at == from + 1 || byteAt(at) != '\r') {
-            return malformed(at);
+            return markMalformed(at);
         }
-        if (at + 1 == limit) {
+        if (at + 1 == fileBytes) {
             return INCOMPLETE;
         }
         if (byteAt(at + 1) != '\n') {
-            return malformed(at + 1);
+            return markMalformed(at + 1);
         }
-        number = value;
+        headerNumber = value;
         return at + 2;
     }
 
-    private long malformed(long at) {
-        errorAt = at;
+    private long markMalformed(long at) {
+        errorOffset = at;
         return MALFORMED;
     }
 
@@ -121,10 +121,10 @@ final class RespCursor {
         return Memory.getByte(address + at);
     }
 
-    private void reserve(int needed) {
+    private void ensureArgumentCapacity(int needed) {
         int oldLength = arguments.length;
         if (needed > oldLength) {
-            arguments = Arrays.copyOf(arguments, Math.min(count, oldLength * 2));
+            arguments = Arrays.copyOf(arguments, Math.min(argumentCount, oldLength * 2));
             for (int i = oldLength; i < arguments.length; i++) {
                 arguments[i] = new Slice();
             }
@@ -136,16 +136,16 @@ final class RespCursor {
         return arguments;
     }
 
-    int count() {
-        return count;
+    int argumentCount() {
+        return argumentCount;
     }
 
-    long errorAt() {
-        return errorAt;
+    long errorOffset() {
+        return errorOffset;
     }
 
     /// Whether the last command is this one, with this number of arguments including the name.
-    boolean is(String name, int arguments) {
-        return count == arguments && this.arguments[0].is(name);
+    boolean isCommand(String name, int arguments) {
+        return argumentCount == arguments && this.arguments[0].is(name);
     }
 }

@@ -6,23 +6,23 @@ import java.nio.channels.WritableByteChannel;
 /// A new base file in progress: the keyspace at one position of the journal, as RESP commands or as an RDB file.
 ///
 /// Created by [AofWriter#begin(boolean)] at that position, the cut. The caller writes all commands (including SELECT),
-/// or the whole RDB file, to [#base()], from one thread at a time, then commits or aborts.
+/// or the whole RDB file, to [#baseChannel()], from one thread at a time, then commits or aborts.
 public interface Rewrite {
-    /// The name of the AUX field with [#mark()], which identifies an RDB file as a base of ours.
-    String MARK = "redpoll-base";
+    /// The name of the AUX field with [#auxFieldValue()], which identifies an RDB file as a base of ours.
+    String AUX_FIELD_NAME = "redpoll-base";
 
     /// Position of the cut: the base contains the changes of all records before it, and of none after it.
-    long offset();
+    long journalPosition();
 
-    /// Whether an RDB file is expected. Its first AUX field must then be [#MARK] with the value of [#mark()], both
-    /// without compression, which identifies the file as ours.
+    /// Whether an RDB file is expected. Its first AUX field must then be [#AUX_FIELD_NAME] with the value of
+    /// [#auxFieldValue()], both without compression, which identifies the file as ours.
     boolean isRdb();
 
     /// The position of the cut and the epoch before it.
-    String mark();
+    String auxFieldValue();
 
     /// Receives the content; buffered, so that small writes are cheap.
-    WritableByteChannel base();
+    WritableByteChannel baseChannel();
 
     /// Makes the base and the increments since the cut the new log, and removes the older files. Returns when that is
     /// durable. It waits for the disk, so never call it on an event loop.

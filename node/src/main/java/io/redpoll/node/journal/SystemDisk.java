@@ -95,7 +95,7 @@ final class SystemDisk implements Disk {
     }
 
     @Override
-    public Space space(Path directory) {
+    public Space openReservedSpace(Path directory) {
         return new AllocatedSpace(directory);
     }
 

@@ -9,14 +9,14 @@ import java.util.function.BooleanSupplier;
 /// A disk whose slow operations are recorded as latency events, with Redis's names: `aof-write` for writes to an
 /// increment of the append-only file, and `aof-fsync-always` for syncs that replies wait for.
 public final class TimedDisk extends ForwardingDisk {
-    private final LatencyEvents events;
-    private final BooleanSupplier repliesWait;
+    private final LatencyEvents latencyEvents;
+    private final BooleanSupplier isFsyncAlways;
 
-    /// @param repliesWait whether `appendfsync` is `always` at the moment
-    public TimedDisk(Disk disk, LatencyEvents events, BooleanSupplier repliesWait) {
+    /// @param isFsyncAlways whether `appendfsync` is `always` at the moment
+    public TimedDisk(Disk disk, LatencyEvents latencyEvents, BooleanSupplier isFsyncAlways) {
         super(disk);
-        this.events = events;
-        this.repliesWait = repliesWait;
+        this.latencyEvents = latencyEvents;
+        this.isFsyncAlways = isFsyncAlways;
     }
 
     @Override
@@ -36,7 +36,7 @@ public final class TimedDisk extends ForwardingDisk {
         public int write(ByteBuffer bytes) throws IOException {
             long beganNs = System.nanoTime();
             int written = file.write(bytes);
-            events.took("aof-write", System.nanoTime() - beganNs);
+            latencyEvents.recordIfSlow("aof-write", System.nanoTime() - beganNs);
             return written;
         }
 
@@ -44,8 +44,8 @@ public final class TimedDisk extends ForwardingDisk {
         public void sync() throws IOException {
             long beganNs = System.nanoTime();
             file.sync();
-            if (repliesWait.getAsBoolean()) {
-                events.took("aof-fsync-always", System.nanoTime() - beganNs);
+            if (isFsyncAlways.getAsBoolean()) {
+                latencyEvents.recordIfSlow("aof-fsync-always", System.nanoTime() - beganNs);
             }
         }
 

@@ -10,37 +10,37 @@ import java.util.List;
 ///
 /// Not thread-safe; for one walk.
 final class TimestampPositions implements AofWalk.Visitor {
-    private final long limit;
-    private final List<String> found = new ArrayList<>();
-    private long second = -1;
-    private boolean isAfter;
+    private final long limitSeconds;
+    private final List<String> foundPositions = new ArrayList<>();
+    private long timestampSeconds = -1;
+    private boolean isPastLimit;
 
-    /// @param limit the time to look for, in seconds since 1970
-    TimestampPositions(long limit) {
-        this.limit = limit;
+    /// @param limitSeconds the time to look for, in seconds since 1970
+    TimestampPositions(long limitSeconds) {
+        this.limitSeconds = limitSeconds;
     }
 
     /// Each position, with the time of the record that begins there.
-    List<String> found() {
-        return found;
+    List<String> foundPositions() {
+        return foundPositions;
     }
 
     /// Whether the last record's timestamp is later than the limit.
-    boolean isAfter() {
-        return isAfter;
+    boolean isPastLimit() {
+        return isPastLimit;
     }
 
     @Override
-    public void recordBegins(AofWalk walk, Manifest.Entry file, long at) {
-        if (second > limit && !isAfter) {
-            found.add(walk.position() + " (before " + Instant.ofEpochSecond(second) + ")");
+    public void onRecordStart(AofWalk walk, Manifest.Entry file, long at) {
+        if (timestampSeconds > limitSeconds && !isPastLimit) {
+            foundPositions.add(walk.position() + " (before " + Instant.ofEpochSecond(timestampSeconds) + ")");
         }
-        isAfter = second > limit;
+        isPastLimit = timestampSeconds > limitSeconds;
     }
 
     @Override
-    public void runAt(long second) {
-        this.second = second;
+    public void onTimestamp(long second) {
+        this.timestampSeconds = second;
     }
 
     @Override

@@ -18,7 +18,7 @@ final class AddressSpace {
     static final long REGION_BYTES = 2 << 20;
 
     private static final long GROWTH_BYTES = 64 << 20;
-    private static final long HARMLESS_BYTES = 64;
+    private static final long SAFE_READ_BYTES = 64;
     private static final long RESERVED_BYTES_MIN = 1L << 30;
 
     // Linux's values (asm-generic/mman-common.h), the same on x86-64 and AArch64.
@@ -33,7 +33,7 @@ final class AddressSpace {
     private static final int MADV_NOHUGEPAGE = 15;
 
     private static final Linker LINKER = Linker.nativeLinker();
-    private static final MethodHandle MMAP = bind(
+    private static final MethodHandle MMAP = bindLibcFunction(
             "mmap",
             FunctionDescriptor.of(
                     ValueLayout.JAVA_LONG,
@@ -43,105 +43,106 @@ final class AddressSpace {
                     ValueLayout.JAVA_INT,
                     ValueLayout.JAVA_INT,
                     ValueLayout.JAVA_LONG));
-    private static final MethodHandle MPROTECT = bind("mprotect", threeArguments());
-    private static final MethodHandle MADVISE = bind("madvise", threeArguments());
+    private static final MethodHandle MPROTECT = bindLibcFunction("mprotect", addressRangeDescriptor());
+    private static final MethodHandle MADVISE = bindLibcFunction("madvise", addressRangeDescriptor());
 
     /// 4 KiB on most systems. Some kernels for AArch64 have 16 or 64 KiB.
     static final long PAGE_BYTES = pageBytes();
 
-    private final long base;
-    private final long end;
-    private long bottom;
-    private long usable;
-    private long top;
+    private final long startAddress;
+    private final long endAddress;
+    private long nextRegionAddress;
+    private long usableRegionsEnd;
+    private long lowestPieceAddress;
 
     /// @param bytes how much to reserve; less is taken if the system grants less
     AddressSpace(long bytes) {
         long reserved = bytes;
-        long address = reserve(reserved);
+        long address = reserveAddresses(reserved);
         while (address < 0 && reserved > RESERVED_BYTES_MIN) {
             reserved >>>= 1;
-            address = reserve(reserved);
+            address = reserveAddresses(reserved);
         }
         if (address < 0) {
             throw new OutOfMemoryError("the system does not let this process reserve " + reserved + " bytes of "
                     + "addresses: see ulimit -v");
         }
-        base = (address + REGION_BYTES - 1) & -REGION_BYTES;
-        end = (address + reserved) & -REGION_BYTES;
-        bottom = base;
-        usable = base;
-        top = end;
+        startAddress = (address + REGION_BYTES - 1) & -REGION_BYTES;
+        endAddress = (address + reserved) & -REGION_BYTES;
+        nextRegionAddress = startAddress;
+        usableRegionsEnd = startAddress;
+        lowestPieceAddress = endAddress;
     }
 
     /// Whether the 64 bytes at the address can be read without a fault. May be false for memory that another thread has
     /// just allocated.
     boolean contains(long address) {
-        return address >= base
-                && (address <= usable - HARMLESS_BYTES || address >= top)
-                && address <= end - HARMLESS_BYTES;
+        return address >= startAddress
+                && (address <= usableRegionsEnd - SAFE_READ_BYTES || address >= lowestPieceAddress)
+                && address <= endAddress - SAFE_READ_BYTES;
     }
 
     /// The number of the region that an address lies in, from 0.
-    int regionOf(long address) {
-        return (int) ((address - base) / REGION_BYTES);
+    int regionIndexOf(long address) {
+        return (int) ((address - startAddress) / REGION_BYTES);
     }
 
-    long regionAt(int index) {
-        return base + index * REGION_BYTES;
+    long regionAddress(int index) {
+        return startAddress + index * REGION_BYTES;
     }
 
     /// Allocates a zeroed region, aligned to its size.
-    synchronized long region() {
-        if (bottom == usable) {
-            long growth = Math.min(GROWTH_BYTES, top - usable) & -REGION_BYTES;
+    synchronized long allocateRegion() {
+        if (nextRegionAddress == usableRegionsEnd) {
+            long growth = Math.min(GROWTH_BYTES, lowestPieceAddress - usableRegionsEnd) & -REGION_BYTES;
             if (growth <= 0) {
                 OutOfMemoryExit.endProcess(REGION_BYTES);
             }
-            open(usable, growth);
+            makeAccessible(usableRegionsEnd, growth);
             // The result does not matter: without huge pages everything works, but slower.
-            advise(usable, growth, MADV_HUGEPAGE);
-            usable += growth;
+            advise(usableRegionsEnd, growth, MADV_HUGEPAGE);
+            usableRegionsEnd += growth;
         }
-        long region = bottom;
-        bottom += REGION_BYTES;
+        long region = nextRegionAddress;
+        nextRegionAddress += REGION_BYTES;
         return region;
     }
 
     /// Sets whether the first access to a region may make all of it resident.
     void allowHugePage(long region, boolean isAllowed) {
-        advise(region, REGION_BYTES, isAllowed && !Swap.PROCESS.contains(region) ? MADV_HUGEPAGE : MADV_NOHUGEPAGE);
+        advise(region, REGION_BYTES, isAllowed && !Swap.PROCESS.hasFileAt(region) ? MADV_HUGEPAGE : MADV_NOHUGEPAGE);
     }
 
     /// Allocates a zeroed piece of whole pages.
     synchronized long allocatePiece(long bytes) {
-        long address = (top - bytes) & -PAGE_BYTES;
-        if (address < usable) {
+        long address = (lowestPieceAddress - bytes) & -PAGE_BYTES;
+        if (address < usableRegionsEnd) {
             OutOfMemoryExit.endProcess(bytes);
         }
-        open(address, top - address);
-        top = address;
+        makeAccessible(address, lowestPieceAddress - address);
+        lowestPieceAddress = address;
         return address;
     }
 
     /// Makes the addresses of a large piece available for regions again. This works only for the lowest large piece.
-    /// Its pages must have been [discarded][#discard(long, long)].
+    /// Its pages must have been [discarded][#discardPages(long, long)].
     ///
     /// @return whether the addresses were taken back
-    synchronized boolean takeBack(long address, long bytes) {
-        if (address != top) {
+    synchronized boolean tryReclaimLowestPiece(long address, long bytes) {
+        if (address != lowestPieceAddress) {
             return false;
         }
-        top += bytes;
+        lowestPieceAddress += bytes;
         return true;
     }
 
     /// Returns the pages of a region or a piece to the system; later reads find zeros.
-    void discard(long address, long bytes) {
-        release(address, bytes);
+    void discardPages(long address, long bytes) {
+        releasePages(address, bytes);
     }
 
-    /// Like [#discard(long, long)], for the whole pages between two addresses of a region that is not swapped.
+    /// Like [#discardPages(long, long)], for the whole pages between two addresses of a region that is not
+    /// swapped.
     static void discardPagesBetween(long from, long to) {
         long start = roundUpToPages(from);
         long bytes = (to & -PAGE_BYTES) - start;
@@ -154,8 +155,8 @@ final class AddressSpace {
         return (bytes + PAGE_BYTES - 1) & -PAGE_BYTES;
     }
 
-    private static void release(long address, long bytes) {
-        if (!Swap.PROCESS.remove(address, bytes)) {
+    private static void releasePages(long address, long bytes) {
+        if (!Swap.PROCESS.unregisterSwapFile(address, bytes)) {
             advise(address, bytes, MADV_DONTNEED);
         } else if (map(address, bytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS_NORESERVE | MAP_FIXED, -1) < 0) {
             OutOfMemoryExit.endProcess(bytes);
@@ -164,18 +165,18 @@ final class AddressSpace {
 
     /// Maps zeroed small pages outside any address space.
     static long mapSeparately(long bytes) {
-        long address = reserve(bytes);
+        long address = reserveAddresses(bytes);
         if (address < 0) {
             OutOfMemoryExit.endProcess(bytes);
         }
-        open(address, bytes);
+        makeAccessible(address, bytes);
         advise(address, bytes, MADV_NOHUGEPAGE);
         return address;
     }
 
-    /// Like [#discard(long, long)], for the result of [#mapSeparately(long)].
-    static void discardSeparate(long address, long bytes) {
-        release(address, bytes);
+    /// Like [#discardPages(long, long)], for the result of [#mapSeparately(long)].
+    static void discardSeparateMapping(long address, long bytes) {
+        releasePages(address, bytes);
         advise(address, bytes, MADV_NOHUGEPAGE); // pages that replace a file have the default again
     }
 
@@ -189,7 +190,7 @@ final class AddressSpace {
         return mapped;
     }
 
-    private static long reserve(long bytes) {
+    private static long reserveAddresses(long bytes) {
         return map(0, bytes, PROT_NONE, MAP_PRIVATE_ANONYMOUS_NORESERVE, -1);
     }
 
@@ -201,7 +202,7 @@ final class AddressSpace {
         }
     }
 
-    private static void open(long address, long bytes) {
+    private static void makeAccessible(long address, long bytes) {
         try {
             int failed = (int) MPROTECT.invokeExact(address, bytes, PROT_READ_WRITE);
             if (failed != 0) {
@@ -222,19 +223,19 @@ final class AddressSpace {
 
     private static long pageBytes() {
         try {
-            return (int) bind("getpagesize", FunctionDescriptor.of(ValueLayout.JAVA_INT))
+            return (int) bindLibcFunction("getpagesize", FunctionDescriptor.of(ValueLayout.JAVA_INT))
                     .invokeExact();
         } catch (Throwable e) {
             throw new AssertionError("getpagesize", e);
         }
     }
 
-    static MethodHandle bind(String name, FunctionDescriptor descriptor) {
+    static MethodHandle bindLibcFunction(String name, FunctionDescriptor descriptor) {
         MemorySegment function = LINKER.defaultLookup().findOrThrow(name);
         return LINKER.downcallHandle(function, descriptor);
     }
 
-    private static FunctionDescriptor threeArguments() {
+    private static FunctionDescriptor addressRangeDescriptor() {
         return FunctionDescriptor.of(
                 ValueLayout.JAVA_INT, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT);
     }

@@ -21,12 +21,12 @@ import io.redpoll.platform.process.MemoryCeiling;
 /// being emptied is not in the list. Guarded by its own monitor.
 final class BlockList {
     private static final int TRAILER_BYTES = 64;
-    private static final int NEXT = 0;
-    private static final int PREVIOUS = 8;
-    private static final int FREE = 16;
-    private static final int TAKEN = 24;
-    private static final int CUT = 28;
-    private static final int LEAVING = 32;
+    private static final int NEXT_SPAN_OFFSET = 0;
+    private static final int PREVIOUS_SPAN_OFFSET = 8;
+    private static final int FIRST_FREE_OFFSET = 16;
+    private static final int USED_COUNT_OFFSET = 24;
+    private static final int CARVED_COUNT_OFFSET = 28;
+    private static final int EVACUATING_OFFSET = 32;
 
     /// Limits the time for which [#discardFreeBlocks()] holds the monitor. An evacuation leaves few spans with gaps.
     private static final int DISCARDED_SPANS_MAX = 4;
@@ -35,37 +35,37 @@ final class BlockList {
     private final int sizeClass;
     private final long blockBytes;
     private final long spanBytes;
-    private final int blocks;
+    private final int blocksPerSpan;
 
     /// The trailer of the first span with free blocks, or 0.
-    private long first;
+    private long firstSpanTrailer;
 
     /// The trailer of a span in that list that is in a file of [Swap], or 0.
-    private long swapped;
+    private long swappedSpanTrailer;
 
     BlockList(Spans spans, int sizeClass) {
         this.spans = spans;
         this.sizeClass = sizeClass;
-        this.blockBytes = SizeClass.bytes(sizeClass);
-        this.spanBytes = blockBytes <= Spans.SMALL_BYTES / 16 ? Spans.SMALL_BYTES : Spans.LARGE_BYTES;
-        this.blocks = (int) ((spanBytes - TRAILER_BYTES) / blockBytes);
+        this.blockBytes = SizeClass.blockBytes(sizeClass);
+        this.spanBytes = blockBytes <= Spans.SMALL_SPAN_BYTES / 16 ? Spans.SMALL_SPAN_BYTES : Spans.LARGE_SPAN_BYTES;
+        this.blocksPerSpan = (int) ((spanBytes - TRAILER_BYTES) / blockBytes);
     }
 
     /// Puts `count` blocks into `target`.
-    synchronized void take(long[] target, int from, int count) {
+    synchronized void allocateBlocks(long[] target, int from, int count) {
         for (int i = from; i < from + count; i++) {
-            target[i] = takeOne();
+            target[i] = allocateBlock();
         }
     }
 
-    synchronized void giveBack(long[] target, int from, int count) {
+    synchronized void freeBlocks(long[] blockAddresses, int from, int count) {
         for (int i = from; i < from + count; i++) {
-            giveBackOne(target[i]);
+            returnBlockToSpan(blockAddresses[i]);
         }
     }
 
-    synchronized void giveBack(long block) {
-        giveBackOne(block);
+    synchronized void freeBlock(long block) {
+        returnBlockToSpan(block);
     }
 
     /// The size of each span.
@@ -74,174 +74,178 @@ final class BlockList {
     }
 
     /// The size of all blocks of one span.
-    long capacityBytes() {
-        return blocks * blockBytes;
+    long spanCapacityBytes() {
+        return blocksPerSpan * blockBytes;
     }
 
     /// At the memory limit, even free memory must not be used if its pages may have been discarded or never
     /// touched. That is so for free spans, and for the blocks of large spans.
-    private long spanWithRoom() {
-        if ((first == 0 || spanBytes == Spans.LARGE_BYTES) && MemoryCeiling.isAtLimitWith(0) && tryFindSwapped()) {
-            return swapped;
+    private long findSpanWithFreeBlock() {
+        if ((firstSpanTrailer == 0 || spanBytes == Spans.LARGE_SPAN_BYTES)
+                && MemoryCeiling.isAtLimitWith(0)
+                && tryFindSwappedSpan()) {
+            return swappedSpanTrailer;
         }
-        if (first == 0) {
-            start(spans.take(spanBytes, sizeClass));
+        if (firstSpanTrailer == 0) {
+            initializeSpan(spans.allocate(spanBytes, sizeClass));
         }
-        return first;
+        return firstSpanTrailer;
     }
 
-    private boolean tryFindSwapped() {
-        if (first != 0 && Swap.PROCESS.contains(first & -Spans.LARGE_BYTES)) {
-            swapped = first;
-        } else if (swapped == 0) {
-            long address = spans.tryTakeSwapped(spanBytes, sizeClass);
+    private boolean tryFindSwappedSpan() {
+        if (firstSpanTrailer != 0 && Swap.PROCESS.hasFileAt(firstSpanTrailer & -Spans.LARGE_SPAN_BYTES)) {
+            swappedSpanTrailer = firstSpanTrailer;
+        } else if (swappedSpanTrailer == 0) {
+            long address = spans.tryAllocateSwapped(spanBytes, sizeClass);
             if (address == 0) {
                 return false;
             }
-            start(address);
-            swapped = first;
+            initializeSpan(address);
+            swappedSpanTrailer = firstSpanTrailer;
         }
         return true;
     }
 
-    private long takeOne() {
-        long span = spanWithRoom();
-        long block = Memory.getLong(span + FREE);
+    private long allocateBlock() {
+        long span = findSpanWithFreeBlock();
+        long block = Memory.getLong(span + FIRST_FREE_OFFSET);
         if (block != 0) {
-            Memory.putLong(span + FREE, Memory.getLongUnchecked(block));
+            Memory.putLong(span + FIRST_FREE_OFFSET, Memory.getLongUnchecked(block));
         } else {
-            int cut = Memory.getInt(span + CUT);
+            int cut = Memory.getInt(span + CARVED_COUNT_OFFSET);
             block = span + TRAILER_BYTES - spanBytes + cut * blockBytes;
-            Memory.putInt(span + CUT, cut + 1);
+            Memory.putInt(span + CARVED_COUNT_OFFSET, cut + 1);
         }
-        int taken = Memory.getInt(span + TAKEN) + 1;
-        Memory.putInt(span + TAKEN, taken);
-        if (taken == blocks) {
-            unlink(span);
+        int taken = Memory.getInt(span + USED_COUNT_OFFSET) + 1;
+        Memory.putInt(span + USED_COUNT_OFFSET, taken);
+        if (taken == blocksPerSpan) {
+            unlinkSpan(span);
         }
         return block;
     }
 
-    private void giveBackOne(long block) {
+    private void returnBlockToSpan(long block) {
         long span = (block | (spanBytes - 1)) + 1 - TRAILER_BYTES;
-        Memory.putLongUnchecked(block, Memory.getLong(span + FREE));
-        Memory.putLong(span + FREE, block);
-        int taken = Memory.getInt(span + TAKEN) - 1;
+        Memory.putLongUnchecked(block, Memory.getLong(span + FIRST_FREE_OFFSET));
+        Memory.putLong(span + FIRST_FREE_OFFSET, block);
+        int taken = Memory.getInt(span + USED_COUNT_OFFSET) - 1;
         assert taken >= 0 : "block " + block + " was freed twice";
-        Memory.putInt(span + TAKEN, taken);
-        if (isLeaving(span)) {
+        Memory.putInt(span + USED_COUNT_OFFSET, taken);
+        if (isEvacuating(span)) {
             if (taken == 0) {
-                release(span);
+                releaseSpan(span);
             }
             return;
         }
-        if (taken == blocks - 1) {
-            link(span);
+        if (taken == blocksPerSpan - 1) {
+            linkSpan(span);
         }
-        boolean isOnlySpan = first == span && Memory.getLong(span + NEXT) == 0;
+        boolean isOnlySpan = firstSpanTrailer == span && Memory.getLong(span + NEXT_SPAN_OFFSET) == 0;
         if (taken == 0 && !isOnlySpan) {
-            unlink(span);
-            release(span);
+            unlinkSpan(span);
+            releaseSpan(span);
         }
     }
 
-    private void release(long span) {
+    private void releaseSpan(long span) {
         assert Memory.reportFreed(span, TRAILER_BYTES);
-        spans.giveBack(span + TRAILER_BYTES - spanBytes, spanBytes);
+        spans.free(span + TRAILER_BYTES - spanBytes, spanBytes);
     }
 
     /// Returns the whole pages inside the free blocks of large spans to the system. No evacuation can empty the last
     /// span of a size, and these spans add up to 80 MB.
     synchronized void discardFreeBlocks() {
-        long span = spanBytes == Spans.LARGE_BYTES ? first : 0;
+        long span = spanBytes == Spans.LARGE_SPAN_BYTES ? firstSpanTrailer : 0;
         for (int i = 0; i < DISCARDED_SPANS_MAX && span != 0; i++) {
             discardFreeBlocks(span);
-            span = Memory.getLong(span + NEXT);
+            span = Memory.getLong(span + NEXT_SPAN_OFFSET);
         }
     }
 
     private void discardFreeBlocks(long span) {
         long start = span + TRAILER_BYTES - spanBytes;
-        if (Swap.PROCESS.contains(start)) {
+        if (Swap.PROCESS.hasFileAt(start)) {
             return;
         }
         spans.useSmallPages(start);
-        AddressSpace.discardPagesBetween(start + Memory.getInt(span + CUT) * blockBytes, span);
-        for (long block = Memory.getLong(span + FREE); block != 0; block = Memory.getLongUnchecked(block)) {
+        AddressSpace.discardPagesBetween(start + Memory.getInt(span + CARVED_COUNT_OFFSET) * blockBytes, span);
+        for (long block = Memory.getLong(span + FIRST_FREE_OFFSET);
+                block != 0;
+                block = Memory.getLongUnchecked(block)) {
             AddressSpace.discardPagesBetween(block + Long.BYTES, block + blockBytes);
         }
     }
 
     /// About how many bytes of a span's blocks are in use; inexact while other threads allocate.
-    long bytesTaken(int region, int spanIndex) {
+    long usedBytesInSpan(int region, int spanIndex) {
         // An unchecked read, because the span may have been returned meanwhile.
-        return (int) Memory.getLongUnchecked(trailer(region, spanIndex) + TAKEN) * blockBytes;
+        return (int) Memory.getLongUnchecked(trailerAddress(region, spanIndex) + USED_COUNT_OFFSET) * blockBytes;
     }
 
     /// Stops allocating from a span so that it can be emptied, if the span belongs to this list.
     synchronized void beginEvacuation(int region, int spanIndex) {
-        if (spans.owner(region, spanIndex) != sizeClass) {
+        if (spans.sizeClassOf(region, spanIndex) != sizeClass) {
             return;
         }
-        long span = trailer(region, spanIndex);
-        int taken = Memory.getInt(span + TAKEN);
-        if (taken < blocks) {
-            unlink(span);
+        long span = trailerAddress(region, spanIndex);
+        int taken = Memory.getInt(span + USED_COUNT_OFFSET);
+        if (taken < blocksPerSpan) {
+            unlinkSpan(span);
         }
-        Memory.putInt(span + LEAVING, 1);
+        Memory.putInt(span + EVACUATING_OFFSET, 1);
         if (taken == 0) {
-            release(span);
+            releaseSpan(span);
         }
     }
 
     /// Resumes allocating from a span, if the span still belongs to this list.
     synchronized void endEvacuation(int region, int spanIndex) {
-        long span = trailer(region, spanIndex);
-        if (spans.owner(region, spanIndex) == sizeClass && isLeaving(span)) {
-            Memory.putInt(span + LEAVING, 0);
-            if (Memory.getInt(span + TAKEN) < blocks) {
-                link(span);
+        long span = trailerAddress(region, spanIndex);
+        if (spans.sizeClassOf(region, spanIndex) == sizeClass && isEvacuating(span)) {
+            Memory.putInt(span + EVACUATING_OFFSET, 0);
+            if (Memory.getInt(span + USED_COUNT_OFFSET) < blocksPerSpan) {
+                linkSpan(span);
             }
         }
     }
 
-    private static boolean isLeaving(long span) {
-        return Memory.getInt(span + LEAVING) != 0;
+    private static boolean isEvacuating(long span) {
+        return Memory.getInt(span + EVACUATING_OFFSET) != 0;
     }
 
-    private long trailer(int region, int spanIndex) {
-        return spans.address(region, spanIndex) + spanBytes - TRAILER_BYTES;
+    private long trailerAddress(int region, int spanIndex) {
+        return spans.spanAddress(region, spanIndex) + spanBytes - TRAILER_BYTES;
     }
 
-    private void start(long span) {
+    private void initializeSpan(long span) {
         long trailer = span + spanBytes - TRAILER_BYTES;
         assert Memory.reportAllocated(trailer, TRAILER_BYTES);
         Memory.fill(trailer, TRAILER_BYTES, (byte) 0);
-        link(trailer);
+        linkSpan(trailer);
     }
 
-    private void link(long span) {
-        Memory.putLong(span + PREVIOUS, 0);
-        Memory.putLong(span + NEXT, first);
-        if (first != 0) {
-            Memory.putLong(first + PREVIOUS, span);
+    private void linkSpan(long span) {
+        Memory.putLong(span + PREVIOUS_SPAN_OFFSET, 0);
+        Memory.putLong(span + NEXT_SPAN_OFFSET, firstSpanTrailer);
+        if (firstSpanTrailer != 0) {
+            Memory.putLong(firstSpanTrailer + PREVIOUS_SPAN_OFFSET, span);
         }
-        first = span;
+        firstSpanTrailer = span;
     }
 
-    private void unlink(long span) {
-        if (span == swapped) {
-            swapped = 0;
+    private void unlinkSpan(long span) {
+        if (span == swappedSpanTrailer) {
+            swappedSpanTrailer = 0;
         }
-        long next = Memory.getLong(span + NEXT);
-        long previous = Memory.getLong(span + PREVIOUS);
+        long next = Memory.getLong(span + NEXT_SPAN_OFFSET);
+        long previous = Memory.getLong(span + PREVIOUS_SPAN_OFFSET);
         if (previous == 0) {
-            first = next;
+            firstSpanTrailer = next;
         } else {
-            Memory.putLong(previous + NEXT, next);
+            Memory.putLong(previous + NEXT_SPAN_OFFSET, next);
         }
         if (next != 0) {
-            Memory.putLong(next + PREVIOUS, previous);
+            Memory.putLong(next + PREVIOUS_SPAN_OFFSET, previous);
         }
     }
 }

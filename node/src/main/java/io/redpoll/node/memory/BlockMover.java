@@ -7,37 +7,37 @@ import io.redpoll.platform.bytes.Memory;
 /// Used by one thread, whose two memory caches must be empty at first. It must hold the lock of the block's slot.
 public final class BlockMover {
     /// How many blocks to check in one step.
-    public static final int STEP = 256;
+    public static final int BLOCKS_PER_STEP = 256;
 
-    private final SlabCache cache;
+    private final SlabCache allocationCache;
 
     /// The cache to which old blocks are freed. It is separate from `cache`, which would otherwise reuse the blocks
     /// that were just freed.
-    private final SlabCache freed;
+    private final SlabCache freeingCache;
 
     private final Evacuation evacuation;
-    private long moved;
-    private long stayed;
+    private long movedCount;
+    private long skippedCount;
 
-    public BlockMover(SlabCache cache, SlabCache freed, Evacuation evacuation) {
-        this.cache = cache;
-        this.freed = freed;
+    public BlockMover(SlabCache allocationCache, SlabCache freeingCache, Evacuation evacuation) {
+        this.allocationCache = allocationCache;
+        this.freeingCache = freeingCache;
         this.evacuation = evacuation;
     }
 
     /// How many blocks were moved.
-    public long moved() {
-        return moved;
+    public long movedCount() {
+        return movedCount;
     }
 
     /// How many blocks did not have to be moved.
-    public long stayed() {
-        return stayed;
+    public long skippedCount() {
+        return skippedCount;
     }
 
     /// How many blocks were checked.
-    public long seen() {
-        return moved + stayed;
+    public long checkedCount() {
+        return movedCount + skippedCount;
     }
 
     /// Returns a copy of the block, or the block itself if it need not be moved.
@@ -45,27 +45,27 @@ public final class BlockMover {
     /// @param bytes the allocated size
     public long move(long block, long bytes) {
         long copy = copy(block, bytes);
-        free(block, copy, bytes);
+        freeIfCopied(block, copy, bytes);
         return copy;
     }
 
-    /// Like [#move(long, long)], but the caller must [free][#free(long, long, long)] the old block.
+    /// Like [#move(long, long)], but the caller must [free][#freeIfCopied(long, long, long)] the old block.
     public long copy(long block, long bytes) {
-        if (!evacuation.concerns(block)) {
-            evacuation.keep(block, bytes);
-            stayed++;
+        if (!evacuation.shouldMove(block)) {
+            evacuation.onBlockNotMoved(block, bytes);
+            skippedCount++;
             return block;
         }
-        long copy = cache.allocate(bytes);
+        long copy = allocationCache.allocate(bytes);
         Memory.copy(block, copy, bytes);
-        moved++;
+        movedCount++;
         return copy;
     }
 
     /// Frees a block if it was copied.
-    public void free(long block, long copy, long bytes) {
+    public void freeIfCopied(long block, long copy, long bytes) {
         if (copy != block) {
-            freed.free(block, bytes);
+            freeingCache.free(block, bytes);
         }
     }
 }

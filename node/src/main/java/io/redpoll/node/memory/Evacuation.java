@@ -13,7 +13,7 @@ import java.util.List;
 public final class Evacuation {
     /// How much the allocator may grow above the process's ceiling. The plan needs one region, but clients can fill the
     /// free blocks that it counts on.
-    private static final long GROWTH_BYTES_MAX = 4 * Spans.LARGE_BYTES;
+    private static final long GROWTH_BYTES_MAX = 4 * Spans.LARGE_SPAN_BYTES;
 
     private final Slab slab;
     private final Spans spans;
@@ -29,51 +29,51 @@ public final class Evacuation {
         this.regions = regions;
         unswappedBytesMax = unswappedBytes() + GROWTH_BYTES_MAX;
         begin();
-        slab.nextPhase();
+        slab.advanceEvacuationPhase();
     }
 
     private long unswappedBytes() {
-        return slab.reserved() - Swap.PROCESS.bytes();
+        return slab.reservedBytes() - Swap.PROCESS.swappedBytes();
     }
 
     private void begin() {
         for (int region : regions) {
             if (spans.beginEvacuation(region)) {
-                eachSpan(region, BlockList::beginEvacuation);
+                forEachSpan(region, BlockList::beginEvacuation);
             }
         }
     }
 
     private interface Step {
-        void take(BlockList blocks, int region, int spanIndex);
+        void apply(BlockList blocks, int region, int spanIndex);
     }
 
-    private void eachSpan(int region, Step step) {
+    private void forEachSpan(int region, Step step) {
         for (int spanIndex = 0; spanIndex < Spans.SPANS_PER_REGION; spanIndex++) {
-            int owner = spans.owner(region, spanIndex);
-            if (owner != Spans.NO_OWNER) {
-                step.take(slab.blocks(owner), region, spanIndex);
+            int owner = spans.sizeClassOf(region, spanIndex);
+            if (owner != Spans.NO_SIZE_CLASS) {
+                step.apply(slab.blockListOf(owner), region, spanIndex);
             }
         }
     }
 
     /// Whether a block must be moved, and there is room for that. Called by the thread that began the evacuation, for a
     /// block that nobody frees meanwhile.
-    public boolean concerns(long address) {
-        return spans.isLeaving(address)
+    public boolean shouldMove(long address) {
+        return spans.isEvacuating(address)
                 && (MemoryCeiling.PROCESS.availableBytes() > 0 || unswappedBytes() <= unswappedBytesMax);
     }
 
     /// Called for a block that does not move, while nobody writes to it. A large piece belongs to no region, so a
-    /// [swap-out][Slab#swapOut()] takes it in place.
-    public void keep(long address, long bytes) {
-        if (isSwapOut && SizeClass.of(bytes) >= SizeClass.BLOCK_CLASSES) {
+    /// [swap-out][Slab#beginSwapOut()] takes it in place.
+    public void onBlockNotMoved(long address, long bytes) {
+        if (isSwapOut && SizeClass.of(bytes) >= SizeClass.BLOCK_CLASS_COUNT) {
             Swap.PROCESS.swapOutIfNeeded(address, LargePieces.pieceBytes(SizeClass.of(bytes)));
         }
     }
 
     /// How many regions were chosen.
-    public int regions() {
+    public int regionCount() {
         return regions.size();
     }
 
@@ -83,10 +83,10 @@ public final class Evacuation {
     public int end() {
         int emptied = 0;
         for (int region : regions) {
-            eachSpan(region, BlockList::endEvacuation);
+            forEachSpan(region, BlockList::endEvacuation);
             emptied += spans.endEvacuation(region) ? 1 : 0;
         }
-        slab.nextPhase();
+        slab.advanceEvacuationPhase();
         return emptied;
     }
 }

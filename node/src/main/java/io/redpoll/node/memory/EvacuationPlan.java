@@ -9,78 +9,79 @@ import java.util.List;
 ///
 /// It is an estimate, because other threads allocate meanwhile.
 final class EvacuationPlan {
-    private record Region(int number, long bytesTaken, int freeSpans) {}
+    private record Region(int number, long usedBytes, int freeSpans) {}
 
     private final Slab slab;
     private final Spans spans;
 
     /// For each size class, the bytes of the free blocks in the regions that stay.
-    private long[] room = new long[SizeClass.BLOCK_CLASSES];
+    private long[] freeBytesByClass = new long[SizeClass.BLOCK_CLASS_COUNT];
 
     /// The free small spans in the regions that stay, and in the new one.
-    private long freeSpans = Spans.SPANS_PER_REGION;
+    private long freeSpanCount = Spans.SPANS_PER_REGION;
 
     EvacuationPlan(Slab slab, Spans spans) {
         this.slab = slab;
         this.spans = spans;
     }
 
-    /// Returns the numbers of the regions. See [Slab#evacuate(double, long)] for the parameters.
-    List<Integer> choose(double share, long bytesMax) {
+    /// Returns the numbers of the regions. See [Slab#beginEvacuation(double, long)] for the parameters.
+    List<Integer> chooseRegions(double usedFractionMax, long bytesMax) {
         var regions = new ArrayList<Region>();
-        for (int number = spans.regions() - 1; number >= 0; number--) {
+        for (int number = spans.regionCount() - 1; number >= 0; number--) {
             if (spans.isInUse(number)) {
-                regions.add(measure(number));
+                regions.add(measureRegion(number));
             }
         }
-        regions.sort(Comparator.comparingLong(Region::bytesTaken));
+        regions.sort(Comparator.comparingLong(Region::usedBytes));
         var chosen = new ArrayList<Integer>();
         long bytes = 0;
         for (var region : regions) {
-            if (region.bytesTaken() >= share * Spans.LARGE_BYTES || bytes + region.bytesTaken() > bytesMax) {
+            if (region.usedBytes() >= usedFractionMax * Spans.LARGE_SPAN_BYTES
+                    || bytes + region.usedBytes() > bytesMax) {
                 break;
             }
-            if (tryRemove(region)) {
+            if (tryPlanEvacuation(region)) {
                 chosen.add(region.number());
-                bytes += region.bytesTaken();
+                bytes += region.usedBytes();
             }
         }
-        boolean needsNewRegion = freeSpans < Spans.SPANS_PER_REGION;
+        boolean needsNewRegion = freeSpanCount < Spans.SPANS_PER_REGION;
         return needsNewRegion && chosen.size() == 1 ? List.of() : chosen;
     }
 
-    private Region measure(int number) {
+    private Region measureRegion(int number) {
         long taken = 0;
-        long freeBytes = Spans.LARGE_BYTES;
+        long freeBytes = Spans.LARGE_SPAN_BYTES;
         for (int spanIndex = 0; spanIndex < Spans.SPANS_PER_REGION; spanIndex++) {
-            int owner = spans.owner(number, spanIndex);
-            if (owner != Spans.NO_OWNER) {
-                var blocks = slab.blocks(owner);
-                long ofSpan = Math.clamp(blocks.bytesTaken(number, spanIndex), 0, blocks.capacityBytes());
+            int owner = spans.sizeClassOf(number, spanIndex);
+            if (owner != Spans.NO_SIZE_CLASS) {
+                var blocks = slab.blockListOf(owner);
+                long ofSpan = Math.clamp(blocks.usedBytesInSpan(number, spanIndex), 0, blocks.spanCapacityBytes());
                 taken += ofSpan;
-                room[owner] += blocks.capacityBytes() - ofSpan;
+                freeBytesByClass[owner] += blocks.spanCapacityBytes() - ofSpan;
                 freeBytes -= blocks.spanBytes();
             }
         }
-        int free = (int) (Math.max(0, freeBytes) / Spans.SMALL_BYTES);
-        freeSpans += free;
+        int free = (int) (Math.max(0, freeBytes) / Spans.SMALL_SPAN_BYTES);
+        freeSpanCount += free;
         return new Region(number, taken, free);
     }
 
     /// Takes a region out of those that stay, if its blocks fit into the rest. Its free blocks are lost, and its used
     /// ones need room, so each span costs its whole capacity.
-    private boolean tryRemove(Region region) {
-        long[] roomLeft = room.clone();
-        long spansLeft = freeSpans - region.freeSpans();
+    private boolean tryPlanEvacuation(Region region) {
+        long[] roomLeft = freeBytesByClass.clone();
+        long spansLeft = freeSpanCount - region.freeSpans();
         for (int spanIndex = 0; spanIndex < Spans.SPANS_PER_REGION; spanIndex++) {
-            int owner = spans.owner(region.number(), spanIndex);
-            if (owner == Spans.NO_OWNER) {
+            int owner = spans.sizeClassOf(region.number(), spanIndex);
+            if (owner == Spans.NO_SIZE_CLASS) {
                 continue;
             }
-            var blocks = slab.blocks(owner);
-            if (roomLeft[owner] >= blocks.capacityBytes()) {
-                roomLeft[owner] -= blocks.capacityBytes();
-            } else if (blocks.spanBytes() == Spans.SMALL_BYTES) {
+            var blocks = slab.blockListOf(owner);
+            if (roomLeft[owner] >= blocks.spanCapacityBytes()) {
+                roomLeft[owner] -= blocks.spanCapacityBytes();
+            } else if (blocks.spanBytes() == Spans.SMALL_SPAN_BYTES) {
                 spansLeft--;
             } else {
                 return false;
@@ -89,8 +90,8 @@ final class EvacuationPlan {
         if (spansLeft < 0) {
             return false;
         }
-        room = roomLeft;
-        freeSpans = spansLeft;
+        freeBytesByClass = roomLeft;
+        freeSpanCount = spansLeft;
         return true;
     }
 }

@@ -16,18 +16,18 @@ import java.util.concurrent.atomic.AtomicLong;
 ///
 /// Guarded by its own monitor.
 final class LargePieces {
-    private final AddressSpace space;
+    private final AddressSpace addressSpace;
 
     /// The lengths of the free ranges, by their first address. Adjacent ranges are always merged.
-    private final TreeMap<Long, Long> lengths = new TreeMap<>();
+    private final TreeMap<Long, Long> freeLengthByAddress = new TreeMap<>();
 
     /// The first addresses of the same ranges, by the largest size class that they can hold.
-    private final TreeMap<Integer, TreeSet<Long>> addressesOfClass = new TreeMap<>();
+    private final TreeMap<Integer, TreeSet<Long>> freeAddressesByClass = new TreeMap<>();
 
     private final AtomicLong reservedBytes = new AtomicLong();
 
-    LargePieces(AddressSpace space) {
-        this.space = space;
+    LargePieces(AddressSpace addressSpace) {
+        this.addressSpace = addressSpace;
     }
 
     /// Takes no lock.
@@ -36,62 +36,62 @@ final class LargePieces {
     }
 
     /// Allocates a zeroed piece of this size class.
-    long take(int sizeClass) {
+    long allocate(int sizeClass) {
         long bytes = pieceBytes(sizeClass);
-        boolean needsSwap = Swap.PROCESS.isNeeded(bytes);
-        long address = takeAddress(sizeClass);
+        boolean needsSwap = Swap.PROCESS.isNeededFor(bytes);
+        long address = allocateRange(sizeClass);
         if (needsSwap || (ResidentPages.needsCheck(bytes) && !ResidentPages.tryPopulate(address, bytes))) {
-            Swap.PROCESS.add(address, bytes);
+            Swap.PROCESS.tryBackWithFile(address, bytes);
         }
         return address;
     }
 
-    private synchronized long takeAddress(int sizeClass) {
+    private synchronized long allocateRange(int sizeClass) {
         long bytes = pieceBytes(sizeClass);
         reservedBytes.addAndGet(bytes);
         long highest = 0;
-        for (var addresses : addressesOfClass.tailMap(sizeClass).values()) {
+        for (var addresses : freeAddressesByClass.tailMap(sizeClass).values()) {
             highest = Math.max(highest, addresses.last());
         }
         if (highest == 0) {
-            return space.allocatePiece(bytes);
+            return addressSpace.allocatePiece(bytes);
         }
-        long restBytes = remove(highest) - bytes;
+        long restBytes = removeFreeRange(highest) - bytes;
         if (restBytes > 0) {
-            add(highest, restBytes);
+            addFreeRange(highest, restBytes);
         }
         return highest + restBytes;
     }
 
-    synchronized void giveBack(long address, int sizeClass) {
+    synchronized void free(long address, int sizeClass) {
         long bytes = pieceBytes(sizeClass);
-        space.discard(address, bytes);
+        addressSpace.discardPages(address, bytes);
         reservedBytes.addAndGet(-bytes);
         long from = address;
         long to = address + bytes;
-        var before = lengths.lowerEntry(address);
+        var before = freeLengthByAddress.lowerEntry(address);
         if (before != null && before.getKey() + before.getValue() == address) {
-            from -= remove(before.getKey());
+            from -= removeFreeRange(before.getKey());
         }
-        if (lengths.containsKey(to)) {
-            to += remove(to);
+        if (freeLengthByAddress.containsKey(to)) {
+            to += removeFreeRange(to);
         }
-        if (!space.takeBack(from, to - from)) {
-            add(from, to - from);
+        if (!addressSpace.tryReclaimLowestPiece(from, to - from)) {
+            addFreeRange(from, to - from);
         }
     }
 
-    private void add(long address, long bytes) {
-        lengths.put(address, bytes);
-        addressesOfClass
+    private void addFreeRange(long address, long bytes) {
+        freeLengthByAddress.put(address, bytes);
+        freeAddressesByClass
                 .computeIfAbsent(largestClassIn(bytes), _ -> new TreeSet<>())
                 .add(address);
     }
 
     /// Returns the length of the range.
-    private long remove(long address) {
-        long bytes = Objects.requireNonNull(lengths.remove(address));
-        addressesOfClass.computeIfPresent(largestClassIn(bytes), (_, addresses) -> {
+    private long removeFreeRange(long address) {
+        long bytes = Objects.requireNonNull(freeLengthByAddress.remove(address));
+        freeAddressesByClass.computeIfPresent(largestClassIn(bytes), (_, addresses) -> {
             addresses.remove(address);
             return addresses.isEmpty() ? null : addresses;
         });
@@ -99,7 +99,7 @@ final class LargePieces {
     }
 
     static long pieceBytes(int sizeClass) {
-        return AddressSpace.roundUpToPages(SizeClass.bytes(sizeClass));
+        return AddressSpace.roundUpToPages(SizeClass.blockBytes(sizeClass));
     }
 
     private static int largestClassIn(long bytes) {

@@ -6,11 +6,11 @@ import java.lang.ref.Reference;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// [#BYTES] zeroed bytes outside the heap, of which only the pages that were written take memory. They are freed
-/// together with the object. Threads may access different offsets at the same time.
+/// [#CAPACITY_BYTES] zeroed bytes outside the heap, of which only the pages that were written take memory. They are
+/// freed together with the object. Threads may access different offsets at the same time.
 @SuppressWarnings("ReachabilityFenceUsage") // nothing throws between an access and its fence
 public final class LazyPages {
-    public static final int BYTES = 128 << 10;
+    public static final int CAPACITY_BYTES = 128 << 10;
 
     private static final Cleaner CLEANER = Cleaner.create();
     private static final Queue<Long> FREE_ADDRESSES = new ConcurrentLinkedQueue<>();
@@ -26,7 +26,7 @@ public final class LazyPages {
     }
 
     public int getInt(long offset) {
-        assert offset >= 0 && offset <= BYTES - Integer.BYTES;
+        assert offset >= 0 && offset <= CAPACITY_BYTES - Integer.BYTES;
         long start = address;
         int value = start == 0 ? 0 : Memory.getInt(start + offset);
         Reference.reachabilityFence(this);
@@ -35,13 +35,13 @@ public final class LazyPages {
 
     public void putInt(long offset, int value) {
         if (getInt(offset) != value) {
-            Memory.putInt((isCleared ? prepare() : address) + offset, value);
+            Memory.putInt((isCleared ? prepareForWrite() : address) + offset, value);
         }
         Reference.reachabilityFence(this);
     }
 
     public long getLong(long offset) {
-        assert offset >= 0 && offset <= BYTES - Long.BYTES;
+        assert offset >= 0 && offset <= CAPACITY_BYTES - Long.BYTES;
         long start = address;
         long value = start == 0 ? 0 : Memory.getLong(start + offset);
         Reference.reachabilityFence(this);
@@ -50,23 +50,23 @@ public final class LazyPages {
 
     public void putLong(long offset, long value) {
         if (getLong(offset) != value) {
-            Memory.putLong((isCleared ? prepare() : address) + offset, value);
+            Memory.putLong((isCleared ? prepareForWrite() : address) + offset, value);
         }
         Reference.reachabilityFence(this);
     }
 
-    private synchronized long prepare() {
+    private synchronized long prepareForWrite() {
         if (address == 0) {
             var free = FREE_ADDRESSES.poll();
-            long start = free == null ? AddressSpace.mapSeparately(BYTES) : free;
+            long start = free == null ? AddressSpace.mapSeparately(CAPACITY_BYTES) : free;
             CLEANER.register(this, () -> {
-                AddressSpace.discardSeparate(start, BYTES);
+                AddressSpace.discardSeparateMapping(start, CAPACITY_BYTES);
                 FREE_ADDRESSES.add(start);
             });
             address = start;
         }
         if (isCleared) {
-            Swap.PROCESS.addLazyIfNeeded(address);
+            Swap.PROCESS.swapLazyPagesIfNeeded(address);
             isCleared = false;
         }
         return address;
@@ -75,7 +75,7 @@ public final class LazyPages {
     /// Sets all bytes to 0, and returns the pages to the system. No other thread may write meanwhile.
     public void clear() {
         if (!isCleared) {
-            AddressSpace.discardSeparate(address, BYTES);
+            AddressSpace.discardSeparateMapping(address, CAPACITY_BYTES);
             isCleared = true;
         }
         Reference.reachabilityFence(this);

@@ -6,35 +6,35 @@ public final class SizeClass {
     /// The largest block that shares a span with others.
     static final long BLOCK_BYTES_MAX = 128 << 10;
 
-    static final int BLOCK_CLASSES = of(BLOCK_BYTES_MAX) + 1;
-    static final int ALL_CLASSES = of(1L << 40) + 1;
+    static final int BLOCK_CLASS_COUNT = of(BLOCK_BYTES_MAX) + 1;
+    static final int CLASS_COUNT = of(1L << 40) + 1;
 
-    private static final int FINE_CLASSES = 16;
-    private static final long FINE_BYTES_MAX = 128;
+    private static final int LINEAR_CLASS_COUNT = 16;
+    private static final long LINEAR_BYTES_MAX = 128;
 
     private SizeClass() {}
 
     /// The smallest class that holds `bytes`.
     public static int of(long bytes) {
-        if (bytes <= FINE_BYTES_MAX) {
+        if (bytes <= LINEAR_BYTES_MAX) {
             return bytes == 0 ? 0 : (int) ((bytes + 7) >>> 3) - 1;
         }
         long last = bytes - 1;
         int exponent = 63 - Long.numberOfLeadingZeros(last);
-        return FINE_CLASSES + ((exponent - 7) << 3) + (int) ((last >>> (exponent - 3)) & 7);
+        return LINEAR_CLASS_COUNT + ((exponent - 7) << 3) + (int) ((last >>> (exponent - 3)) & 7);
     }
 
     /// Bytes of a block of the class.
-    public static long bytes(int sizeClass) {
-        if (sizeClass < FINE_CLASSES) {
+    public static long blockBytes(int sizeClass) {
+        if (sizeClass < LINEAR_CLASS_COUNT) {
             return (sizeClass + 1L) << 3;
         }
-        int coarse = sizeClass - FINE_CLASSES;
+        int coarse = sizeClass - LINEAR_CLASS_COUNT;
         return (9L + (coarse & 7)) << (4 + (coarse >>> 3));
     }
 
     /// `bytes` rounded up to the size of a block.
-    public static long round(long bytes) {
-        return bytes(of(bytes));
+    public static long roundUp(long bytes) {
+        return blockBytes(of(bytes));
     }
 }

@@ -20,46 +20,46 @@ import org.jspecify.annotations.Nullable;
 public final class Slab {
     private static final long ADDRESS_BYTES_MIN = 64L << 30;
     private static final long ADDRESS_BYTES_MAX = 16L << 40;
-    private static final int SWAPPED_OUT_REGIONS = 4;
+    private static final int REGIONS_PER_SWAP_OUT = 4;
 
-    private final AddressSpace space;
+    private final AddressSpace addressSpace;
     private final Spans spans;
-    private final LargePieces pieces;
-    private final BlockList[] blocks = new BlockList[SizeClass.BLOCK_CLASSES];
+    private final LargePieces largePieces;
+    private final BlockList[] blockLists = new BlockList[SizeClass.BLOCK_CLASS_COUNT];
     private final Set<SlabCache> caches = ConcurrentHashMap.newKeySet();
-    private final AtomicLong usedInSpans = new AtomicLong();
-    private final AtomicInteger phase = new AtomicInteger();
+    private final AtomicLong usedBytesInSpans = new AtomicLong();
+    private final AtomicInteger evacuationPhase = new AtomicInteger();
 
     /// Reserves addresses for many times the machine's memory, more than [LargePieces] can fragment.
     public Slab() {
-        this(Math.clamp(64 * Long.highestOneBit(machineBytes()), ADDRESS_BYTES_MIN, ADDRESS_BYTES_MAX));
+        this(Math.clamp(64 * Long.highestOneBit(physicalMemoryBytes()), ADDRESS_BYTES_MIN, ADDRESS_BYTES_MAX));
     }
 
     /// @param addressBytes how much address space to reserve; this limits the memory that can ever be in use
     public Slab(long addressBytes) {
-        space = new AddressSpace(addressBytes);
-        spans = new Spans(space);
-        pieces = new LargePieces(space);
-        for (int sizeClass = 0; sizeClass < blocks.length; sizeClass++) {
-            blocks[sizeClass] = new BlockList(spans, sizeClass);
+        addressSpace = new AddressSpace(addressBytes);
+        spans = new Spans(addressSpace);
+        largePieces = new LargePieces(addressSpace);
+        for (int sizeClass = 0; sizeClass < blockLists.length; sizeClass++) {
+            blockLists[sizeClass] = new BlockList(spans, sizeClass);
         }
     }
 
     /// Creates a cache for one thread, which must close it when it ends.
-    public SlabCache cache() {
+    public SlabCache openCache() {
         var cache = new SlabCache(this);
         caches.add(cache);
         return cache;
     }
 
     /// Bytes in use, including rounding. Cheap, and inexact by at most [SlabCache#UNREPORTED_BYTES_MAX] for each cache.
-    public long used() {
-        return usedInSpans.get() + pieces.reservedBytes();
+    public long usedBytes() {
+        return usedBytesInSpans.get() + largePieces.reservedBytes();
     }
 
-    /// Like [#used()], exact if no thread is allocating.
-    public long usedExactly() {
-        long sum = used();
+    /// Like [#usedBytes()], exact if no thread is allocating.
+    public long exactUsedBytes() {
+        long sum = usedBytes();
         for (var cache : caches) {
             sum += cache.unreportedBytes();
         }
@@ -67,48 +67,48 @@ public final class Slab {
     }
 
     /// Bytes that the allocator has reserved from the operating system.
-    public long reserved() {
-        return spans.reservedBytes() + pieces.reservedBytes();
+    public long reservedBytes() {
+        return spans.reservedBytes() + largePieces.reservedBytes();
     }
 
-    /// The [reserved][#reserved()] bytes that are not [in use][#used()]. Unlike the difference of two calls, this never
-    /// includes a large piece that is being allocated or freed.
-    public long wasted() {
-        return spans.reservedBytes() - usedInSpans.get();
+    /// The [reserved][#reservedBytes()] bytes that are not [in use][#usedBytes()]. Unlike the difference of two
+    /// calls, this never includes a large piece that is being allocated or freed.
+    public long wastedBytes() {
+        return spans.reservedBytes() - usedBytesInSpans.get();
     }
 
     /// Whether the 64 bytes at the address can be read without a fault: for prefetching without a lock, when the
     /// address may be out of date.
     public boolean contains(long address) {
-        return space.contains(address);
+        return addressSpace.contains(address);
     }
 
     /// Begins to empty regions that are mostly free, so that they can be returned to the system. Only one evacuation
     /// may run at a time.
     ///
-    /// @param share a region is not emptied if at least this fraction of it (0 to 1) is in use
+    /// @param usedFractionMax a region is not emptied if at least this fraction of it (0 to 1) is in use
     /// @param bytesMax the limit for the total used bytes of the chosen regions
     /// @return null if there are no regions to empty
-    public @Nullable Evacuation evacuate(double share, long bytesMax) {
-        var regions = new EvacuationPlan(this, spans).choose(share, bytesMax);
+    public @Nullable Evacuation beginEvacuation(double usedFractionMax, long bytesMax) {
+        var regions = new EvacuationPlan(this, spans).chooseRegions(usedFractionMax, bytesMax);
         return regions.isEmpty() ? null : new Evacuation(this, spans, regions, false);
     }
 
-    /// Like [#evacuate(double, long)], but moves some resident data into [Swap]. The regions are random, because
-    /// some blocks cannot move.
+    /// Like [#beginEvacuation(double, long)], but moves some resident data into [Swap]. The regions are random,
+    /// because some blocks cannot move.
     ///
     /// @return null if the process is below its limit, or the disk has no room
-    public @Nullable Evacuation swapOut() {
-        if (!Swap.PROCESS.needsSwapOut(SWAPPED_OUT_REGIONS * Spans.LARGE_BYTES)) {
+    public @Nullable Evacuation beginSwapOut() {
+        if (!Swap.PROCESS.needsSwapOut(REGIONS_PER_SWAP_OUT * Spans.LARGE_SPAN_BYTES)) {
             return null;
         }
         var regions = new ArrayList<>(spans.residentRegions());
         Collections.shuffle(regions);
         return new Evacuation(
-                this, spans, regions.stream().limit(SWAPPED_OUT_REGIONS).toList(), true);
+                this, spans, regions.stream().limit(REGIONS_PER_SWAP_OUT).toList(), true);
     }
 
-    /// The part of the [waste][#wasted()] that [#discardEmptyRegions()] would return.
+    /// The part of the [waste][#wastedBytes()] that [#discardEmptyRegions()] would return.
     public long emptyRegionBytes() {
         return spans.emptyRegionBytes();
     }
@@ -122,41 +122,41 @@ public final class Slab {
     /// this is only for a process that is short of memory.
     public void discardFreePages() {
         spans.discardFreeSpans();
-        for (var list : blocks) {
+        for (var list : blockLists) {
             list.discardFreeBlocks();
         }
     }
 
     /// A number that grows at the beginning and at the end of each evacuation, so it is odd during one.
-    int phase() {
-        return phase.get();
+    int evacuationPhase() {
+        return evacuationPhase.get();
     }
 
-    void nextPhase() {
-        phase.incrementAndGet();
+    void advanceEvacuationPhase() {
+        evacuationPhase.incrementAndGet();
     }
 
-    boolean isLeaving(long address) {
-        return spans.isLeaving(address);
+    boolean isEvacuating(long address) {
+        return spans.isEvacuating(address);
     }
 
-    BlockList blocks(int sizeClass) {
-        return blocks[sizeClass];
+    BlockList blockListOf(int sizeClass) {
+        return blockLists[sizeClass];
     }
 
-    LargePieces pieces() {
-        return pieces;
+    LargePieces largePieces() {
+        return largePieces;
     }
 
-    void report(long bytes) {
-        usedInSpans.addAndGet(bytes);
+    void addUsedBytes(long bytes) {
+        usedBytesInSpans.addAndGet(bytes);
     }
 
-    void forget(SlabCache cache) {
+    void unregisterCache(SlabCache cache) {
         caches.remove(cache);
     }
 
-    private static long machineBytes() {
+    private static long physicalMemoryBytes() {
         return ((com.sun.management.OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean())
                 .getTotalMemorySize();
     }

@@ -8,45 +8,47 @@ import io.redpoll.platform.bytes.Memory;
 /// always refilled or released half a cache at a time, so that a thread that alternates between allocating and freeing
 /// needs no lock.
 public final class SlabCache {
-    /// The maximum error that each cache adds to [Slab#used()].
+    /// The maximum error that each cache adds to [Slab#usedBytes()].
     public static final long UNREPORTED_BYTES_MAX = 16 << 10;
 
-    private static final int BATCH_MAX = 64;
+    private static final int BATCH_BLOCKS_MAX = 64;
     private static final long BATCH_BYTES = 16 << 10;
 
     private final Slab slab;
-    private final long[] cachedBlocks = new long[SizeClass.BLOCK_CLASSES * 2 * BATCH_MAX];
-    private final int[] counts = new int[SizeClass.BLOCK_CLASSES];
-    private long unreported;
+    private final long[] cachedBlocks = new long[SizeClass.BLOCK_CLASS_COUNT * 2 * BATCH_BLOCKS_MAX];
+    private final int[] cachedCountByClass = new int[SizeClass.BLOCK_CLASS_COUNT];
+    private long unreportedBytes;
 
-    /// The last [phase][Slab#phase()] without an evacuation that this cache has seen.
-    private int quietPhase;
+    /// The last [phase][Slab#evacuationPhase()] without an evacuation that this cache has seen.
+    private int lastIdlePhase;
 
     /// The last phase with an evacuation that this cache has seen.
-    private int seenPhase;
+    private int lastEvacuationPhase;
 
     SlabCache(Slab slab) {
         this.slab = slab;
     }
 
     /// Allocates a block of at least `bytes`, which is not cleared. It is aligned to 8 bytes; to 64 if
-    /// [SizeClass#round(long)] of `bytes` is a multiple of 64.
+    /// [SizeClass#roundUp(long)] of `bytes` is a multiple of 64.
     /// If the system has no more, [the process ends][OutOfMemoryExit].
     public long allocate(long bytes) {
         int sizeClass = SizeClass.of(bytes);
-        long address = sizeClass >= SizeClass.BLOCK_CLASSES ? slab.pieces().take(sizeClass) : allocateBlock(sizeClass);
-        assert Memory.reportAllocated(address, SizeClass.bytes(sizeClass));
+        long address = sizeClass >= SizeClass.BLOCK_CLASS_COUNT
+                ? slab.largePieces().allocate(sizeClass)
+                : allocateBlock(sizeClass);
+        assert Memory.reportAllocated(address, SizeClass.blockBytes(sizeClass));
         return address;
     }
 
     private long allocateBlock(int sizeClass) {
-        int count = counts[sizeClass];
+        int count = cachedCountByClass[sizeClass];
         if (count == 0) {
             count = fill(sizeClass);
         }
-        counts[sizeClass] = count - 1;
-        report(SizeClass.bytes(sizeClass));
-        return cachedBlocks[sizeClass * 2 * BATCH_MAX + count - 1];
+        cachedCountByClass[sizeClass] = count - 1;
+        addUsedBytes(SizeClass.blockBytes(sizeClass));
+        return cachedBlocks[sizeClass * 2 * BATCH_BLOCKS_MAX + count - 1];
     }
 
     /// Frees a block, whichever cache it came from.
@@ -54,48 +56,49 @@ public final class SlabCache {
     /// @param bytes the size that was requested, or any size that rounds to the same block size
     public void free(long address, long bytes) {
         int sizeClass = SizeClass.of(bytes);
-        assert Memory.reportFreed(address, SizeClass.bytes(sizeClass));
-        if (sizeClass >= SizeClass.BLOCK_CLASSES) {
-            slab.pieces().giveBack(address, sizeClass);
+        assert Memory.reportFreed(address, SizeClass.blockBytes(sizeClass));
+        if (sizeClass >= SizeClass.BLOCK_CLASS_COUNT) {
+            slab.largePieces().free(address, sizeClass);
             return;
         }
-        report(-SizeClass.bytes(sizeClass));
-        if (slab.phase() != quietPhase && freeIfLeaving(address, sizeClass)) {
+        addUsedBytes(-SizeClass.blockBytes(sizeClass));
+        if (slab.evacuationPhase() != lastIdlePhase && freeIfEvacuating(address, sizeClass)) {
             return;
         }
-        int count = counts[sizeClass];
-        if (count == 2 * batch(sizeClass)) {
-            count = spill(sizeClass);
+        int count = cachedCountByClass[sizeClass];
+        if (count == 2 * blocksPerBatch(sizeClass)) {
+            count = releaseOlderHalf(sizeClass);
         }
-        cachedBlocks[sizeClass * 2 * BATCH_MAX + count] = address;
-        counts[sizeClass] = count + 1;
+        cachedBlocks[sizeClass * 2 * BATCH_BLOCKS_MAX + count] = address;
+        cachedCountByClass[sizeClass] = count + 1;
     }
 
     /// During an evacuation, a block of a region that is being emptied must not be used again.
     ///
     /// @return whether the block was released to the slab
-    private boolean freeIfLeaving(long address, int sizeClass) {
-        int phase = slab.phase();
+    private boolean freeIfEvacuating(long address, int sizeClass) {
+        int phase = slab.evacuationPhase();
         if (phase % 2 == 0) {
-            quietPhase = phase;
-        } else if (phase != seenPhase) {
-            seenPhase = phase;
+            lastIdlePhase = phase;
+        } else if (phase != lastEvacuationPhase) {
+            lastEvacuationPhase = phase;
             releaseCachedBlocks();
         }
-        if (!slab.isLeaving(address)) {
+        if (!slab.isEvacuating(address)) {
             return false;
         }
-        slab.blocks(sizeClass).giveBack(address);
+        slab.blockListOf(sizeClass).freeBlock(address);
         return true;
     }
 
     /// Releases all cached blocks to the slab, because each of them may keep a region from being returned to the
     /// system.
     public void releaseCachedBlocks() {
-        for (int sizeClass = 0; sizeClass < counts.length; sizeClass++) {
-            if (counts[sizeClass] > 0) {
-                slab.blocks(sizeClass).giveBack(cachedBlocks, sizeClass * 2 * BATCH_MAX, counts[sizeClass]);
-                counts[sizeClass] = 0;
+        for (int sizeClass = 0; sizeClass < cachedCountByClass.length; sizeClass++) {
+            if (cachedCountByClass[sizeClass] > 0) {
+                slab.blockListOf(sizeClass)
+                        .freeBlocks(cachedBlocks, sizeClass * 2 * BATCH_BLOCKS_MAX, cachedCountByClass[sizeClass]);
+                cachedCountByClass[sizeClass] = 0;
             }
         }
     }
@@ -103,40 +106,40 @@ public final class SlabCache {
     /// Releases all cached blocks to the slab; nothing may be allocated or freed afterwards.
     public void close() {
         releaseCachedBlocks();
-        slab.report(unreported);
-        unreported = 0;
-        slab.forget(this);
+        slab.addUsedBytes(unreportedBytes);
+        unreportedBytes = 0;
+        slab.unregisterCache(this);
     }
 
     long unreportedBytes() {
-        return unreported;
+        return unreportedBytes;
     }
 
     private int fill(int sizeClass) {
-        int batch = batch(sizeClass);
-        slab.blocks(sizeClass).take(cachedBlocks, sizeClass * 2 * BATCH_MAX, batch);
+        int batch = blocksPerBatch(sizeClass);
+        slab.blockListOf(sizeClass).allocateBlocks(cachedBlocks, sizeClass * 2 * BATCH_BLOCKS_MAX, batch);
         return batch;
     }
 
     /// Releases the older half of the cached blocks of a size class, which is at the bottom of the stack.
-    private int spill(int sizeClass) {
-        int batch = batch(sizeClass);
-        int bottom = sizeClass * 2 * BATCH_MAX;
-        slab.blocks(sizeClass).giveBack(cachedBlocks, bottom, batch);
+    private int releaseOlderHalf(int sizeClass) {
+        int batch = blocksPerBatch(sizeClass);
+        int bottom = sizeClass * 2 * BATCH_BLOCKS_MAX;
+        slab.blockListOf(sizeClass).freeBlocks(cachedBlocks, bottom, batch);
         System.arraycopy(cachedBlocks, bottom + batch, cachedBlocks, bottom, batch);
         return batch;
     }
 
-    private void report(long bytes) {
-        long sum = unreported + bytes;
+    private void addUsedBytes(long bytes) {
+        long sum = unreportedBytes + bytes;
         if (sum > UNREPORTED_BYTES_MAX || sum < -UNREPORTED_BYTES_MAX) {
-            slab.report(sum);
+            slab.addUsedBytes(sum);
             sum = 0;
         }
-        unreported = sum;
+        unreportedBytes = sum;
     }
 
-    private static int batch(int sizeClass) {
-        return Math.clamp(BATCH_BYTES / SizeClass.bytes(sizeClass), 1, BATCH_MAX);
+    private static int blocksPerBatch(int sizeClass) {
+        return Math.clamp(BATCH_BYTES / SizeClass.blockBytes(sizeClass), 1, BATCH_BLOCKS_MAX);
     }
 }

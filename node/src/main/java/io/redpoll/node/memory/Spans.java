@@ -14,16 +14,16 @@ import java.util.stream.IntStream;
 /// of others are returned to the system. A region that [is being emptied][#beginEvacuation(int)] hands out no more
 /// spans until all of it is free. Guarded by its own monitor; called once in hundreds of allocations.
 final class Spans {
-    static final long SMALL_BYTES = 64 << 10;
-    static final long LARGE_BYTES = AddressSpace.REGION_BYTES;
+    static final long SMALL_SPAN_BYTES = 64 << 10;
+    static final long LARGE_SPAN_BYTES = AddressSpace.REGION_BYTES;
 
     /// The number of small spans in a region.
-    static final int SPANS_PER_REGION = (int) (LARGE_BYTES / SMALL_BYTES);
+    static final int SPANS_PER_REGION = (int) (LARGE_SPAN_BYTES / SMALL_SPAN_BYTES);
 
     /// The owner of a free span.
-    static final int NO_OWNER = -1;
+    static final int NO_SIZE_CLASS = -1;
 
-    private static final int ALL_FREE = -1;
+    private static final int ALL_FREE_MASK = -1;
     private static final int WARM_REGIONS_MAX = 8;
 
     /// Limits the time for which [#discardFreeSpans()] holds the monitor.
@@ -32,34 +32,34 @@ final class Spans {
     /// With less room, a large span gets small pages. Otherwise one block of each size would make 80 MB resident.
     private static final long HUGE_PAGE_ROOM_BYTES_MIN = 96 << 20;
 
-    private final AddressSpace space;
+    private final AddressSpace addressSpace;
     private long reservedBytes;
-    private int regions;
+    private int regionCount;
 
     /// For each region, a bit for each small span that is free.
-    private int[] free = new int[64];
+    private int[] freeSpanMasks = new int[64];
 
     /// For each region and each span index in it: the size class of the span's blocks plus 1, or 0 for a free span. A
     /// large span has index 0.
-    private byte[] owners = new byte[64 * SPANS_PER_REGION];
+    private byte[] spanSizeClasses = new byte[64 * SPANS_PER_REGION];
 
     /// For each region, whether it is being emptied. Read without the monitor: an outdated value only keeps a block
     /// from moving, or makes it move in vain.
-    private boolean[] leaving = new boolean[64];
+    private boolean[] isRegionEvacuating = new boolean[64];
 
     /// Regions with both free and used small spans.
-    private final ArrayDeque<Integer> partlyUsed = new ArrayDeque<>();
+    private final ArrayDeque<Integer> partlyUsedRegions = new ArrayDeque<>();
 
     /// The regions that have not changed since their free spans were discarded.
-    private final BitSet trimmed = new BitSet();
+    private final BitSet trimmedRegions = new BitSet();
 
     /// Regions with nothing in use. `warm` regions still have their pages; `cold` regions have returned them to the
     /// system.
-    private final ArrayDeque<Integer> warm = new ArrayDeque<>();
-    private final ArrayDeque<Integer> cold = new ArrayDeque<>();
+    private final ArrayDeque<Integer> warmEmptyRegions = new ArrayDeque<>();
+    private final ArrayDeque<Integer> coldEmptyRegions = new ArrayDeque<>();
 
-    Spans(AddressSpace space) {
-        this.space = space;
+    Spans(AddressSpace addressSpace) {
+        this.addressSpace = addressSpace;
     }
 
     synchronized long reservedBytes() {
@@ -67,138 +67,139 @@ final class Spans {
     }
 
     /// @param sizeClass the size class of the blocks in the span
-    long take(long bytes, int sizeClass) {
+    long allocate(long bytes, int sizeClass) {
         var ceiling = MemoryCeiling.PROCESS;
-        long span = takeAddress(bytes, sizeClass, Swap.PROCESS.isNeeded(LARGE_BYTES));
-        if (ceiling.bytes() > 0 && span % LARGE_BYTES == 0) {
-            space.allowHugePage(span, bytes == SMALL_BYTES || ceiling.hasRoom(HUGE_PAGE_ROOM_BYTES_MIN));
+        long span = pickSpanAddress(bytes, sizeClass, Swap.PROCESS.isNeededFor(LARGE_SPAN_BYTES));
+        if (ceiling.bytes() > 0 && span % LARGE_SPAN_BYTES == 0) {
+            addressSpace.allowHugePage(span, bytes == SMALL_SPAN_BYTES || ceiling.hasRoom(HUGE_PAGE_ROOM_BYTES_MIN));
         }
         return span;
     }
 
-    private synchronized long takeAddress(long bytes, int sizeClass, boolean needsSwap) {
-        return bytes == SMALL_BYTES && !partlyUsed.isEmpty()
-                ? takeFromPartlyUsed(sizeClass)
-                : takeFromEmpty(region(needsSwap), bytes, sizeClass);
+    private synchronized long pickSpanAddress(long bytes, int sizeClass, boolean needsSwap) {
+        return bytes == SMALL_SPAN_BYTES && !partlyUsedRegions.isEmpty()
+                ? takeFromPartlyUsedRegion(sizeClass)
+                : takeFromEmptyRegion(takeEmptyRegion(needsSwap), bytes, sizeClass);
     }
 
-    /// Like [#take(long, int)], for a span in a file of [Swap]; 0 if the disk has no room.
-    synchronized long tryTakeSwapped(long bytes, int sizeClass) {
-        if (bytes == SMALL_BYTES
-                && !partlyUsed.isEmpty()
-                && Swap.PROCESS.contains(space.regionAt(partlyUsed.getFirst()))) {
-            return takeFromPartlyUsed(sizeClass);
+    /// Like [#allocate(long, int)], for a span in a file of [Swap]; 0 if the disk has no room.
+    synchronized long tryAllocateSwapped(long bytes, int sizeClass) {
+        if (bytes == SMALL_SPAN_BYTES
+                && !partlyUsedRegions.isEmpty()
+                && Swap.PROCESS.hasFileAt(addressSpace.regionAddress(partlyUsedRegions.getFirst()))) {
+            return takeFromPartlyUsedRegion(sizeClass);
         }
-        int region = coldRegion();
-        if (!Swap.PROCESS.add(space.regionAt(region), LARGE_BYTES)) {
-            discard(region);
+        int region = takeColdRegion();
+        if (!Swap.PROCESS.tryBackWithFile(addressSpace.regionAddress(region), LARGE_SPAN_BYTES)) {
+            discardRegion(region);
             return 0;
         }
-        return takeFromEmpty(region, bytes, sizeClass);
+        return takeFromEmptyRegion(region, bytes, sizeClass);
     }
 
-    private long takeFromEmpty(int region, long bytes, int sizeClass) {
-        if (bytes == LARGE_BYTES) {
-            owners[region * SPANS_PER_REGION] = (byte) (sizeClass + 1);
-            return space.regionAt(region);
+    private long takeFromEmptyRegion(int region, long bytes, int sizeClass) {
+        if (bytes == LARGE_SPAN_BYTES) {
+            spanSizeClasses[region * SPANS_PER_REGION] = (byte) (sizeClass + 1);
+            return addressSpace.regionAddress(region);
         }
-        free[region] = ALL_FREE;
-        partlyUsed.addFirst(region);
-        return takeFromPartlyUsed(sizeClass);
+        freeSpanMasks[region] = ALL_FREE_MASK;
+        partlyUsedRegions.addFirst(region);
+        return takeFromPartlyUsedRegion(sizeClass);
     }
 
-    private long takeFromPartlyUsed(int sizeClass) {
-        int region = partlyUsed.getFirst();
-        int span = Integer.numberOfTrailingZeros(free[region]);
-        free[region] &= free[region] - 1;
-        trimmed.clear(region);
-        if (free[region] == 0) {
-            partlyUsed.removeFirst();
+    private long takeFromPartlyUsedRegion(int sizeClass) {
+        int region = partlyUsedRegions.getFirst();
+        int span = Integer.numberOfTrailingZeros(freeSpanMasks[region]);
+        freeSpanMasks[region] &= freeSpanMasks[region] - 1;
+        trimmedRegions.clear(region);
+        if (freeSpanMasks[region] == 0) {
+            partlyUsedRegions.removeFirst();
         }
-        owners[region * SPANS_PER_REGION + span] = (byte) (sizeClass + 1);
-        return space.regionAt(region) + span * SMALL_BYTES;
+        spanSizeClasses[region * SPANS_PER_REGION + span] = (byte) (sizeClass + 1);
+        return addressSpace.regionAddress(region) + span * SMALL_SPAN_BYTES;
     }
 
-    synchronized void giveBack(long address, long bytes) {
-        int region = space.regionOf(address);
-        int span = (int) ((address - space.regionAt(region)) / SMALL_BYTES);
-        owners[region * SPANS_PER_REGION + span] = 0;
-        trimmed.clear(region);
-        if (bytes == SMALL_BYTES) {
-            int before = free[region];
-            free[region] = before | (1 << span);
-            if (free[region] != ALL_FREE) {
-                if (before == 0 && !leaving[region]) {
-                    partlyUsed.addLast(region);
+    synchronized void free(long address, long bytes) {
+        int region = addressSpace.regionIndexOf(address);
+        int span = (int) ((address - addressSpace.regionAddress(region)) / SMALL_SPAN_BYTES);
+        spanSizeClasses[region * SPANS_PER_REGION + span] = 0;
+        trimmedRegions.clear(region);
+        if (bytes == SMALL_SPAN_BYTES) {
+            int before = freeSpanMasks[region];
+            freeSpanMasks[region] = before | (1 << span);
+            if (freeSpanMasks[region] != ALL_FREE_MASK) {
+                if (before == 0 && !isRegionEvacuating[region]) {
+                    partlyUsedRegions.addLast(region);
                 }
                 return;
             }
-            if (!leaving[region]) {
-                partlyUsed.remove(region);
+            if (!isRegionEvacuating[region]) {
+                partlyUsedRegions.remove(region);
             }
-            free[region] = 0;
+            freeSpanMasks[region] = 0;
         }
-        leaving[region] = false;
-        if (warm.size() < WARM_REGIONS_MAX) {
-            warm.addLast(region);
+        isRegionEvacuating[region] = false;
+        if (warmEmptyRegions.size() < WARM_REGIONS_MAX) {
+            warmEmptyRegions.addLast(region);
         } else {
-            discard(region);
+            discardRegion(region);
         }
     }
 
     synchronized long emptyRegionBytes() {
-        return warm.size() * LARGE_BYTES;
+        return warmEmptyRegions.size() * LARGE_SPAN_BYTES;
     }
 
     synchronized void discardEmptyRegions() {
-        warm.forEach(this::discard);
-        warm.clear();
+        warmEmptyRegions.forEach(this::discardRegion);
+        warmEmptyRegions.clear();
     }
 
     /// Returns the pages of the free spans in mostly free regions to the system. They still count as reserved.
     synchronized void discardFreeSpans() {
-        partlyUsed.reversed().stream()
-                .filter(region -> !trimmed.get(region) && Integer.bitCount(free[region]) >= SPANS_PER_REGION / 2)
-                .filter(region -> !Swap.PROCESS.contains(space.regionAt(region)))
+        partlyUsedRegions.reversed().stream()
+                .filter(region ->
+                        !trimmedRegions.get(region) && Integer.bitCount(freeSpanMasks[region]) >= SPANS_PER_REGION / 2)
+                .filter(region -> !Swap.PROCESS.hasFileAt(addressSpace.regionAddress(region)))
                 .limit(SPARSE_REGIONS_MAX)
                 .forEach(this::discardFreeSpans);
     }
 
     private void discardFreeSpans(int region) {
-        trimmed.set(region);
-        useSmallPages(space.regionAt(region));
-        for (int spans = free[region]; spans != 0; spans &= spans - 1) {
-            space.discard(address(region, Integer.numberOfTrailingZeros(spans)), SMALL_BYTES);
+        trimmedRegions.set(region);
+        useSmallPages(addressSpace.regionAddress(region));
+        for (int spans = freeSpanMasks[region]; spans != 0; spans &= spans - 1) {
+            addressSpace.discardPages(spanAddress(region, Integer.numberOfTrailingZeros(spans)), SMALL_SPAN_BYTES);
         }
     }
 
     /// Keeps the kernel from filling the discarded pages of the region at this address again.
     void useSmallPages(long address) {
-        space.allowHugePage(address, false);
+        addressSpace.allowHugePage(address, false);
     }
 
-    private void discard(int region) {
-        space.discard(space.regionAt(region), LARGE_BYTES);
-        reservedBytes -= LARGE_BYTES;
-        cold.addLast(region);
+    private void discardRegion(int region) {
+        addressSpace.discardPages(addressSpace.regionAddress(region), LARGE_SPAN_BYTES);
+        reservedBytes -= LARGE_SPAN_BYTES;
+        coldEmptyRegions.addLast(region);
     }
 
     /// The number of regions; they are numbered from 0.
-    synchronized int regions() {
-        return regions;
+    synchronized int regionCount() {
+        return regionCount;
     }
 
     /// The regions that are in use and not swapped.
     synchronized List<Integer> residentRegions() {
-        return IntStream.range(0, regions)
-                .filter(region -> isInUse(region) && !Swap.PROCESS.contains(space.regionAt(region)))
+        return IntStream.range(0, regionCount)
+                .filter(region -> isInUse(region) && !Swap.PROCESS.hasFileAt(addressSpace.regionAddress(region)))
                 .boxed()
                 .toList();
     }
 
-    /// The class of the blocks in the span at an index of a region, or [#NO_OWNER].
-    synchronized int owner(int region, int spanIndex) {
-        return owners[region * SPANS_PER_REGION + spanIndex] - 1;
+    /// The class of the blocks in the span at an index of a region, or [#NO_SIZE_CLASS].
+    synchronized int sizeClassOf(int region, int spanIndex) {
+        return spanSizeClasses[region * SPANS_PER_REGION + spanIndex] - 1;
     }
 
     /// Stops handing out spans of a region so that it can be emptied. Does nothing and returns false if none of its
@@ -207,15 +208,15 @@ final class Spans {
         if (!isInUse(region)) {
             return false;
         }
-        partlyUsed.remove(region);
-        leaving[region] = true;
+        partlyUsedRegions.remove(region);
+        isRegionEvacuating[region] = true;
         return true;
     }
 
     /// Whether any span of a region has an owner.
     synchronized boolean isInUse(int region) {
         for (int spanIndex = 0; spanIndex < SPANS_PER_REGION; spanIndex++) {
-            if (owner(region, spanIndex) != NO_OWNER) {
+            if (sizeClassOf(region, spanIndex) != NO_SIZE_CLASS) {
                 return true;
             }
         }
@@ -226,51 +227,51 @@ final class Spans {
     ///
     /// @return whether it has been emptied
     synchronized boolean endEvacuation(int region) {
-        if (!leaving[region]) {
+        if (!isRegionEvacuating[region]) {
             return true;
         }
-        leaving[region] = false;
-        if (free[region] != 0) {
-            partlyUsed.addLast(region);
+        isRegionEvacuating[region] = false;
+        if (freeSpanMasks[region] != 0) {
+            partlyUsedRegions.addLast(region);
         }
         return false;
     }
 
-    boolean isLeaving(long address) {
-        int region = space.regionOf(address);
-        var known = leaving;
+    boolean isEvacuating(long address) {
+        int region = addressSpace.regionIndexOf(address);
+        var known = isRegionEvacuating;
         return region < known.length && known[region];
     }
 
-    long address(int region, int spanIndex) {
-        return space.regionAt(region) + spanIndex * SMALL_BYTES;
+    long spanAddress(int region, int spanIndex) {
+        return addressSpace.regionAddress(region) + spanIndex * SMALL_SPAN_BYTES;
     }
 
-    private int region(boolean needsSwap) {
-        if (!warm.isEmpty()) {
-            return warm.removeLast();
+    private int takeEmptyRegion(boolean needsSwap) {
+        if (!warmEmptyRegions.isEmpty()) {
+            return warmEmptyRegions.removeLast();
         }
-        int region = coldRegion();
+        int region = takeColdRegion();
         if (needsSwap) {
-            Swap.PROCESS.add(space.regionAt(region), LARGE_BYTES);
+            Swap.PROCESS.tryBackWithFile(addressSpace.regionAddress(region), LARGE_SPAN_BYTES);
         }
         return region;
     }
 
-    private int coldRegion() {
-        reservedBytes += LARGE_BYTES;
-        return cold.isEmpty() ? newRegion() : cold.removeLast();
+    private int takeColdRegion() {
+        reservedBytes += LARGE_SPAN_BYTES;
+        return coldEmptyRegions.isEmpty() ? newRegion() : coldEmptyRegions.removeLast();
     }
 
     private int newRegion() {
-        int region = space.regionOf(space.region());
-        if (region >= free.length) {
-            int length = free.length * 2;
-            free = Arrays.copyOf(free, length);
-            owners = Arrays.copyOf(owners, length * SPANS_PER_REGION);
-            leaving = Arrays.copyOf(leaving, length);
+        int region = addressSpace.regionIndexOf(addressSpace.allocateRegion());
+        if (region >= freeSpanMasks.length) {
+            int length = freeSpanMasks.length * 2;
+            freeSpanMasks = Arrays.copyOf(freeSpanMasks, length);
+            spanSizeClasses = Arrays.copyOf(spanSizeClasses, length * SPANS_PER_REGION);
+            isRegionEvacuating = Arrays.copyOf(isRegionEvacuating, length);
         }
-        regions = region + 1;
+        regionCount = region + 1;
         return region;
     }
 }

@@ -14,15 +14,18 @@ import java.nio.file.Path;
 final class SwapFile {
     static final long FAILED = -1;
 
-    private static final MethodHandle MKSTEMP = AddressSpace.bind("mkstemp", FunctionDescriptor.of(JAVA_INT, ADDRESS));
-    private static final MethodHandle UNLINK = AddressSpace.bind("unlink", FunctionDescriptor.ofVoid(ADDRESS));
-    private static final MethodHandle FALLOCATE =
-            AddressSpace.bind("posix_fallocate", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG));
-    private static final MethodHandle CLOSE = AddressSpace.bind("close", FunctionDescriptor.ofVoid(JAVA_INT));
+    private static final MethodHandle MKSTEMP =
+            AddressSpace.bindLibcFunction("mkstemp", FunctionDescriptor.of(JAVA_INT, ADDRESS));
+    private static final MethodHandle UNLINK =
+            AddressSpace.bindLibcFunction("unlink", FunctionDescriptor.ofVoid(ADDRESS));
+    private static final MethodHandle FALLOCATE = AddressSpace.bindLibcFunction(
+            "posix_fallocate", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG));
+    private static final MethodHandle CLOSE =
+            AddressSpace.bindLibcFunction("close", FunctionDescriptor.ofVoid(JAVA_INT));
     private static final MethodHandle MUNMAP =
-            AddressSpace.bind("munmap", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG));
+            AddressSpace.bindLibcFunction("munmap", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG));
 
-    private static final MethodHandle MREMAP = AddressSpace.bind(
+    private static final MethodHandle MREMAP = AddressSpace.bindLibcFunction(
             "mremap", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_LONG));
 
     private static final int MREMAP_MAYMOVE_FIXED = 3;
@@ -53,13 +56,13 @@ final class SwapFile {
 
     /// Copies pages into a mapped file, and moves that mapping to their address. It takes one region at a time, so
     /// that the copy needs little memory.
-    static void replace(long address, long file, long bytes) {
+    static void movePagesToFile(long address, long fileAddress, long bytes) {
         for (long at = 0; at < bytes; at += AddressSpace.REGION_BYTES) {
             long stepBytes = Math.min(AddressSpace.REGION_BYTES, bytes - at);
-            MemorySegment.ofAddress(file + at)
+            MemorySegment.ofAddress(fileAddress + at)
                     .reinterpret(stepBytes)
                     .copyFrom(MemorySegment.ofAddress(address + at).reinterpret(stepBytes));
-            if (remap(file + at, address + at, stepBytes) == FAILED) {
+            if (remap(fileAddress + at, address + at, stepBytes) == FAILED) {
                 OutOfMemoryExit.endProcess(stepBytes);
             }
         }

@@ -18,83 +18,83 @@ public final class CommandCounters {
         void add(int command, long ns);
     }
 
-    private final SharedLatencies shared;
+    private final SharedLatencies sharedLatencies;
     private long[] calls = new long[0];
-    private long[] ns = new long[0];
-    private long[] rejected = new long[0];
-    private long[] failed = new long[0];
+    private long[] durationsNs = new long[0];
+    private long[] rejectedCalls = new long[0];
+    private long[] failedCalls = new long[0];
     private @Nullable LatencyHistogram[] latencies = new LatencyHistogram[0];
-    private int histograms;
+    private int histogramCount;
 
     /// Written after the arrays have grown, so that other threads see all of them.
-    private volatile int size;
+    private volatile int commandCount;
 
-    CommandCounters(SharedLatencies shared) {
-        this.shared = shared;
+    CommandCounters(SharedLatencies sharedLatencies) {
+        this.sharedLatencies = sharedLatencies;
     }
 
     /// Makes room for commands with ids below a number.
-    public void size(int commands) {
-        calls = Arrays.copyOf(calls, commands);
-        ns = Arrays.copyOf(ns, commands);
-        rejected = Arrays.copyOf(rejected, commands);
-        failed = Arrays.copyOf(failed, commands);
-        latencies = Arrays.copyOf(latencies, commands);
-        size = commands;
+    public void resize(int newCommandCount) {
+        calls = Arrays.copyOf(calls, newCommandCount);
+        durationsNs = Arrays.copyOf(durationsNs, newCommandCount);
+        rejectedCalls = Arrays.copyOf(rejectedCalls, newCommandCount);
+        failedCalls = Arrays.copyOf(failedCalls, newCommandCount);
+        latencies = Arrays.copyOf(latencies, newCommandCount);
+        commandCount = newCommandCount;
     }
 
     /// Counts a call that was run, with its duration.
     ///
-    /// @param track whether to add the time to the histogram, too
-    public void ran(int command, long tookNs, boolean track) {
+    /// @param tracksLatency whether to add the time to the histogram, too
+    public void recordCall(int command, long tookNs, boolean tracksLatency) {
         calls[command]++;
-        ns[command] += tookNs;
-        if (track) {
-            track(command, tookNs);
+        durationsNs[command] += tookNs;
+        if (tracksLatency) {
+            recordLatency(command, tookNs);
         }
     }
 
     /// Adds time to a command without counting a call; used for calls that block or move to another thread.
-    public void waited(int command, long tookNs, boolean track) {
-        ns[command] += tookNs;
-        if (track) {
-            track(command, tookNs);
+    public void recordDurationOnly(int command, long tookNs, boolean tracksLatency) {
+        durationsNs[command] += tookNs;
+        if (tracksLatency) {
+            recordLatency(command, tookNs);
         }
     }
 
-    private void track(int command, long tookNs) {
+    private void recordLatency(int command, long tookNs) {
         var histogram = latencies[command];
         if (histogram != null) {
             histogram.add(tookNs, 1);
             return;
         }
-        shared.add(command, tookNs);
-        if (calls[command] >= FREQUENT_CALLS_MIN && histograms < HISTOGRAMS_MAX) {
-            latencies[command] = LatencyHistogram.offHeap();
-            histograms += latencies[command] == null ? 0 : 1;
+        sharedLatencies.add(command, tookNs);
+        if (calls[command] >= FREQUENT_CALLS_MIN && histogramCount < HISTOGRAMS_MAX) {
+            latencies[command] = LatencyHistogram.tryAllocateOffHeap();
+            histogramCount += latencies[command] == null ? 0 : 1;
         }
     }
 
     /// Microseconds that all calls took.
     public long totalUs() {
-        return LongStream.of(ns).sum() / 1000;
+        return LongStream.of(durationsNs).sum() / 1000;
     }
 
     /// Counts a call that was refused before it ran.
-    public void rejected(int command) {
-        rejected[command]++;
+    public void countRejectedCall(int command) {
+        rejectedCalls[command]++;
     }
 
     /// Counts a call that ran and replied with an error.
-    public void failed(int command) {
-        failed[command]++;
+    public void countFailedCall(int command) {
+        failedCalls[command]++;
     }
 
     void clear() {
         Arrays.fill(calls, 0);
-        Arrays.fill(ns, 0);
-        Arrays.fill(rejected, 0);
-        Arrays.fill(failed, 0);
+        Arrays.fill(durationsNs, 0);
+        Arrays.fill(rejectedCalls, 0);
+        Arrays.fill(failedCalls, 0);
         for (var histogram : latencies) {
             if (histogram != null) {
                 histogram.clear(); // the memory of a dropped one would wait for a garbage collection
@@ -104,28 +104,28 @@ public final class CommandCounters {
 
     /// The sums over all event loops for one command.
     ///
-    /// @param ns how long all calls took together
-    public record Sum(long calls, long ns, long rejected, long failed) {
+    /// @param totalNs how long all calls took together
+    public record Sum(long calls, long totalNs, long rejectedCalls, long failedCalls) {
         static final Sum NONE = new Sum(0, 0, 0, 0);
 
         /// Whether all counters are 0.
         public boolean isEmpty() {
-            return calls == 0 && rejected == 0 && failed == 0;
+            return calls == 0 && rejectedCalls == 0 && failedCalls == 0;
         }
 
         Sum plus(CommandCounters counters, int command) {
-            return command >= counters.size
+            return command >= counters.commandCount
                     ? this
                     : new Sum(
                             calls + counters.calls[command],
-                            ns + counters.ns[command],
-                            rejected + counters.rejected[command],
-                            failed + counters.failed[command]);
+                            totalNs + counters.durationsNs[command],
+                            rejectedCalls + counters.rejectedCalls[command],
+                            failedCalls + counters.failedCalls[command]);
         }
     }
 
     @Nullable
-    LatencyHistogram latency(int command) {
-        return command < size ? latencies[command] : null;
+    LatencyHistogram histogramOf(int command) {
+        return command < commandCount ? latencies[command] : null;
     }
 }

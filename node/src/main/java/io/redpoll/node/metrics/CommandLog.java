@@ -8,36 +8,49 @@ public final class CommandLog {
     /// One logged command.
     ///
     /// @param id increases over the life of the process
-    /// @param seconds when the command ended, in seconds since 1970
-    /// @param amount its duration in microseconds, or its size in bytes
+    /// @param timestampSeconds when the command ended, in seconds since 1970
+    /// @param durationUsOrBytes its duration in microseconds, or its size in bytes
     /// @param arguments truncated as in SLOWLOG; must not be changed
-    /// @param client the client's address
+    /// @param clientAddress the client's address
     /// @param clientName the name set by CLIENT SETNAME
-    public record Entry(long id, long seconds, long amount, List<byte[]> arguments, String client, String clientName) {}
+    public record Entry(
+            long id,
+            long timestampSeconds,
+            long durationUsOrBytes,
+            List<byte[]> arguments,
+            String clientAddress,
+            String clientName) {}
 
     /// The heap memory of an argument, in addition to its bytes.
-    private static final int ARGUMENT_BYTES = 24;
+    private static final int ARGUMENT_OVERHEAD_BYTES = 24;
 
     private final RecentEntries<Entry> entries = new RecentEntries<>(CommandLog::textBytes);
     private long nextId;
 
-    /// Adds a command at the front, and removes the oldest ones if there are more than `max`.
+    /// Adds a command at the front, and removes the oldest ones if there are more than `entriesMax`.
     public synchronized void add(
-            long seconds, long amount, List<byte[]> arguments, String client, String clientName, long max) {
-        entries.add(new Entry(nextId++, seconds, amount, arguments, client, clientName), max);
+            long timestampSeconds,
+            long durationUsOrBytes,
+            List<byte[]> arguments,
+            String clientAddress,
+            String clientName,
+            long entriesMax) {
+        entries.add(
+                new Entry(nextId++, timestampSeconds, durationUsOrBytes, arguments, clientAddress, clientName),
+                entriesMax);
     }
 
     private static long textBytes(Entry entry) {
-        long bytes = (long) entry.client.length() + entry.clientName.length();
+        long bytes = (long) entry.clientAddress.length() + entry.clientName.length();
         for (var argument : entry.arguments) {
-            bytes += ARGUMENT_BYTES + argument.length;
+            bytes += ARGUMENT_OVERHEAD_BYTES + argument.length;
         }
         return bytes;
     }
 
-    /// The newest `max` entries at most, newest first.
-    public synchronized List<Entry> latest(long max) {
-        return entries.latest(max);
+    /// The newest `entriesMax` entries at most, newest first.
+    public synchronized List<Entry> latest(long entriesMax) {
+        return entries.latest(entriesMax);
     }
 
     public synchronized int size() {

@@ -36,21 +36,21 @@ public final class Counters {
     /// Once the limit is reached, errors with new codes are counted under this name, as in Valkey.
     private static final String OTHER_ERRORS = "ERRORSTATS_OVERFLOW";
 
-    private final List<LoopCounters> loops = new CopyOnWriteArrayList<>();
+    private final List<LoopCounters> loopCounters = new CopyOnWriteArrayList<>();
     private final Map<String, LongAdder> errorsByCode = new ConcurrentSkipListMap<>();
 
     /// The durations for which a thread has no histogram, by the command's id. Each histogram is its own lock.
     private final Map<Integer, LatencyHistogram> sharedLatencies = new ConcurrentHashMap<>();
 
-    private final List<Runnable> resets = new CopyOnWriteArrayList<>();
-    private final AtomicInteger epoch = new AtomicInteger();
+    private final List<Runnable> resetListeners = new CopyOnWriteArrayList<>();
+    private final AtomicInteger resetGeneration = new AtomicInteger();
     private volatile boolean countsSlots;
     private volatile long countsSlotsSinceNs = System.nanoTime();
 
     /// Creates the counters of one more thread.
-    public LoopCounters forLoop() {
+    public LoopCounters newLoopCounters() {
         var loop = new LoopCounters(this);
-        loops.add(loop);
+        loopCounters.add(loop);
         return loop;
     }
 
@@ -60,7 +60,7 @@ public final class Counters {
     public void error(String code) {
         var count = errorsByCode.get(code);
         if (count == null) {
-            count = countOf(truncate(code));
+            count = errorCounterFor(truncate(code));
         }
         count.increment();
     }
@@ -71,13 +71,13 @@ public final class Counters {
         return new String(start, 0, start.length);
     }
 
-    private synchronized LongAdder countOf(String code) {
+    private synchronized LongAdder errorCounterFor(String code) {
         boolean isFull = errorsByCode.size() >= ERROR_CODES_MAX - 1 && !errorsByCode.containsKey(code);
         return errorsByCode.computeIfAbsent(isFull ? OTHER_ERRORS : code, none -> new LongAdder());
     }
 
     /// Error replies of any kind.
-    public long errors() {
+    public long totalErrorCount() {
         return errorsByCode.values().stream().mapToLong(LongAdder::sum).sum();
     }
 
@@ -87,27 +87,30 @@ public final class Counters {
     }
 
     /// The sum of one counter over all threads.
-    public long sum(ToLongFunction<LoopCounters> count) {
-        int now = epoch();
-        return loops.stream().filter(loop -> loop.isOf(now)).mapToLong(count).sum();
+    public long sumOverLoops(ToLongFunction<LoopCounters> count) {
+        int generation = resetGeneration();
+        return loopCounters.stream()
+                .filter(loop -> loop.isOfGeneration(generation))
+                .mapToLong(count)
+                .sum();
     }
 
     /// The counters of one command, summed over all threads.
     ///
     /// @param command the command's id
-    public CommandCounters.Sum sum(int command) {
-        int now = epoch();
+    public CommandCounters.Sum sumForCommand(int command) {
+        int generation = resetGeneration();
         var sum = CommandCounters.Sum.NONE;
-        for (var loop : loops) {
-            if (loop.isOf(now)) {
-                sum = sum.plus(loop.ofCommands, command);
+        for (var loop : loopCounters) {
+            if (loop.isOfGeneration(generation)) {
+                sum = sum.plus(loop.commandCounters, command);
             }
         }
         return sum;
     }
 
     /// Starts or stops counting the cost of commands for each slot.
-    public synchronized void countSlots(boolean wanted) {
+    public synchronized void setSlotCounting(boolean wanted) {
         if (wanted && !countsSlots) {
             countsSlotsSinceNs = System.nanoTime();
         }
@@ -120,20 +123,20 @@ public final class Counters {
     }
 
     /// The microseconds since the counting for each slot was started.
-    public long slotsCountedUs() {
+    public long slotCountingElapsedUs() {
         return (System.nanoTime() - countsSlotsSinceNs) / 1000;
     }
 
     /// The cost of commands for each slot, summed over all threads.
-    public SlotCounters ofSlots() {
-        int now = epoch();
+    public SlotCounters sumSlotCounters() {
+        int generation = resetGeneration();
         var sum = new SlotCounters();
-        loops.stream().filter(loop -> loop.isOf(now)).forEach(loop -> loop.addSlotsTo(sum));
+        loopCounters.stream().filter(loop -> loop.isOfGeneration(generation)).forEach(loop -> loop.addSlotsTo(sum));
         return sum;
     }
 
     void addSharedLatency(int command, long ns) {
-        var histogram = sharedLatencies.computeIfAbsent(command, _ -> LatencyHistogram.offHeap());
+        var histogram = sharedLatencies.computeIfAbsent(command, _ -> LatencyHistogram.tryAllocateOffHeap());
         if (histogram == null) {
             return;
         }
@@ -145,14 +148,14 @@ public final class Counters {
     /// Adds one command's latency histograms from all event loops to `to`.
     ///
     /// @param command the command's id
-    public void addLatency(int command, LatencyHistogram to) {
+    public void collectLatencies(int command, LatencyHistogram to) {
         var shared = sharedLatencies.get(command);
         if (shared != null) {
             to.addAll(shared);
         }
-        int now = epoch();
-        for (var loop : loops) {
-            var part = loop.isOf(now) ? loop.ofCommands.latency(command) : null;
+        int generation = resetGeneration();
+        for (var loop : loopCounters) {
+            var part = loop.isOfGeneration(generation) ? loop.commandCounters.histogramOf(command) : null;
             if (part != null) {
                 to.addAll(part);
             }
@@ -160,13 +163,13 @@ public final class Counters {
     }
 
     /// Adds a task that runs at each [#reset()], for counters that are elsewhere.
-    public void atReset(Runnable task) {
-        resets.add(task);
+    public void addResetListener(Runnable task) {
+        resetListeners.add(task);
     }
 
     /// Sets all counters to 0.
     public void reset() {
-        epoch.incrementAndGet();
+        resetGeneration.incrementAndGet();
         countsSlotsSinceNs = System.nanoTime();
         expiredKeys.reset();
         expiredSubkeys.reset();
@@ -179,10 +182,10 @@ public final class Counters {
                 histogram.clear();
             }
         }
-        resets.forEach(Runnable::run);
+        resetListeners.forEach(Runnable::run);
     }
 
-    int epoch() {
-        return epoch.get();
+    int resetGeneration() {
+        return resetGeneration.get();
     }
 }

@@ -14,40 +14,40 @@ import org.jspecify.annotations.Nullable;
 public final class HotKeys {
     /// The parameters of a search.
     ///
-    /// @param byTime whether keys are ranked by the time of their commands
-    /// @param byBytes whether keys are ranked by the bytes of requests and replies
-    /// @param count the length of each ranking, at least one
-    /// @param seconds the duration after which the search ends by itself; 0 for never
-    /// @param ratio the sampling ratio: one in this many commands is measured
+    /// @param ranksByTime whether keys are ranked by the time of their commands
+    /// @param ranksByBytes whether keys are ranked by the bytes of requests and replies
+    /// @param topKeyCount the length of each ranking, at least one
+    /// @param durationSeconds the duration after which the search ends by itself; 0 for never
+    /// @param sampleRatio the sampling ratio: one in this many commands is measured
     /// @param slots only keys in these slots count; null for all slots
     public record Search(
-            boolean byTime,
-            boolean byBytes,
-            int count,
-            long seconds,
-            long ratio,
+            boolean ranksByTime,
+            boolean ranksByBytes,
+            int topKeyCount,
+            long durationSeconds,
+            long sampleRatio,
             @Nullable BitSet slots) {}
 
     /// The results of a search.
     ///
     /// @param isOver whether the search has ended
-    /// @param ofAll the cost of all commands
-    /// @param ofSelected the cost of all commands on keys in the selected slots
-    /// @param ofSampled the cost of the sampled commands on keys in the selected slots
-    /// @param processor the CPU time of the whole process
-    /// @param byTime keys and nanoseconds, the largest first; empty if keys are not ranked by time
-    /// @param byBytes keys and bytes, the largest first; empty if keys are not ranked by bytes
+    /// @param totalCost the cost of all commands
+    /// @param selectedSlotsCost the cost of all commands on keys in the selected slots
+    /// @param sampledCost the cost of the sampled commands on keys in the selected slots
+    /// @param cpuTime the CPU time of the whole process
+    /// @param topKeysByTime keys and nanoseconds, the largest first; empty if keys are not ranked by time
+    /// @param topKeysByBytes keys and bytes, the largest first; empty if keys are not ranked by bytes
     public record Found(
             Search search,
             boolean isOver,
             long startedMs,
             long tookMs,
-            Cost ofAll,
-            Cost ofSelected,
-            Cost ofSampled,
-            ProcessorTime processor,
-            List<Ranked> byTime,
-            List<Ranked> byBytes) {}
+            Cost totalCost,
+            Cost selectedSlotsCost,
+            Cost sampledCost,
+            ProcessorTime cpuTime,
+            List<Ranked> topKeysByTime,
+            List<Ranked> topKeysByBytes) {}
 
     /// The cost of commands.
     ///
@@ -77,13 +77,13 @@ public final class HotKeys {
     private final Search search;
     private final long startedMs;
     private final long startedNs;
-    private final ProcessorTime processorBefore;
-    private final @Nullable TopKeys byTime;
-    private final @Nullable TopKeys byBytes;
-    private Cost ofAll = Cost.NONE;
-    private Cost ofSelected = Cost.NONE;
-    private Cost ofSampled = Cost.NONE;
-    private @Nullable ProcessorTime processorAfter;
+    private final ProcessorTime cpuTimeAtStart;
+    private final @Nullable TopKeys topKeysByTime;
+    private final @Nullable TopKeys topKeysByBytes;
+    private Cost totalCost = Cost.NONE;
+    private Cost selectedSlotsCost = Cost.NONE;
+    private Cost sampledCost = Cost.NONE;
+    private @Nullable ProcessorTime cpuTimeAtEnd;
     private long endedNs;
     private volatile boolean isOver;
 
@@ -92,14 +92,14 @@ public final class HotKeys {
         this.search = search;
         this.startedMs = nowMs;
         this.startedNs = System.nanoTime();
-        this.processorBefore = processorTime();
-        this.byTime = search.byTime() ? new TopKeys(search.count()) : null;
-        this.byBytes = search.byBytes() ? new TopKeys(search.count()) : null;
+        this.cpuTimeAtStart = processorTime();
+        this.topKeysByTime = search.ranksByTime() ? new TopKeys(search.topKeyCount()) : null;
+        this.topKeysByBytes = search.ranksByBytes() ? new TopKeys(search.topKeyCount()) : null;
     }
 
     private static ProcessorTime processorTime() {
         try {
-            return ProcessorTime.spent();
+            return ProcessorTime.readCurrent();
         } catch (IOException e) {
             return new ProcessorTime(0, 0);
         }
@@ -109,8 +109,10 @@ public final class HotKeys {
     ///
     /// @param nowNs the value of `System.nanoTime()`
     public boolean isRunning(long nowNs) {
-        if (!isOver && search.seconds() > 0 && nowNs - startedNs >= TimeUnit.SECONDS.toNanos(search.seconds())) {
-            end(startedNs + TimeUnit.SECONDS.toNanos(search.seconds()));
+        if (!isOver
+                && search.durationSeconds() > 0
+                && nowNs - startedNs >= TimeUnit.SECONDS.toNanos(search.durationSeconds())) {
+            end(startedNs + TimeUnit.SECONDS.toNanos(search.durationSeconds()));
         }
         return !isOver;
     }
@@ -123,73 +125,73 @@ public final class HotKeys {
     private synchronized void end(long nowNs) {
         if (!isOver) {
             endedNs = nowNs;
-            processorAfter = processorTime();
+            cpuTimeAtEnd = processorTime();
             isOver = true;
         }
     }
 
     /// Frees the rankings of a search that has ended.
-    public synchronized void discard() {
-        if (byTime != null) {
-            byTime.clear();
+    public synchronized void discardRankings() {
+        if (topKeysByTime != null) {
+            topKeysByTime.clear();
         }
-        if (byBytes != null) {
-            byBytes.clear();
+        if (topKeysByBytes != null) {
+            topKeysByBytes.clear();
         }
     }
 
     /// Called after each command.
-    public synchronized void ran(long tookNs, long bytes) {
-        ofAll = ofAll.plus(tookNs, bytes);
+    public synchronized void recordCommand(long tookNs, long bytes) {
+        totalCost = totalCost.plus(tookNs, bytes);
     }
 
     /// Called after a command on keys. The command's cost is divided equally among the keys.
     ///
     /// @param keys returns each of the command's `count` keys
-    public synchronized void ran(long tookNs, long bytes, IntFunction<Slice> keys, int count) {
-        if (isOver || count == 0 || !isSelected(keys.apply(0))) {
+    public synchronized void recordKeyCommand(long tookNs, long bytes, IntFunction<Slice> keys, int count) {
+        if (isOver || count == 0 || !isInSelectedSlots(keys.apply(0))) {
             return;
         }
-        ofSelected = ofSelected.plus(tookNs, bytes);
-        if (search.ratio() > 1 && ThreadLocalRandom.current().nextLong(search.ratio()) != 0) {
+        selectedSlotsCost = selectedSlotsCost.plus(tookNs, bytes);
+        if (search.sampleRatio() > 1 && ThreadLocalRandom.current().nextLong(search.sampleRatio()) != 0) {
             return;
         }
-        ofSampled = ofSampled.plus(tookNs, bytes);
+        sampledCost = sampledCost.plus(tookNs, bytes);
         for (int i = 0; i < count; i++) {
-            if (byTime != null) {
-                byTime.add(keys.apply(i), tookNs / count);
+            if (topKeysByTime != null) {
+                topKeysByTime.add(keys.apply(i), tookNs / count);
             }
-            if (byBytes != null) {
-                byBytes.add(keys.apply(i), bytes / count);
+            if (topKeysByBytes != null) {
+                topKeysByBytes.add(keys.apply(i), bytes / count);
             }
         }
     }
 
-    private boolean isSelected(Slice key) {
+    private boolean isInSelectedSlots(Slice key) {
         var slots = search.slots();
         return slots == null || slots.get(key.slot());
     }
 
     /// The results so far.
-    public synchronized Found found() {
+    public synchronized Found results() {
         boolean hasEnded = !isRunning(System.nanoTime());
-        var after = processorAfter == null ? processorTime() : processorAfter;
+        var after = cpuTimeAtEnd == null ? processorTime() : cpuTimeAtEnd;
         long tookNs = (hasEnded ? endedNs : System.nanoTime()) - startedNs;
         return new Found(
                 search,
                 hasEnded,
                 startedMs,
                 TimeUnit.NANOSECONDS.toMillis(tookNs),
-                ofAll,
-                ofSelected,
-                ofSampled,
+                totalCost,
+                selectedSlotsCost,
+                sampledCost,
                 new ProcessorTime(
-                        after.userMs() - processorBefore.userMs(), after.systemMs() - processorBefore.systemMs()),
-                ranked(byTime),
-                ranked(byBytes));
+                        after.userMs() - cpuTimeAtStart.userMs(), after.systemMs() - cpuTimeAtStart.systemMs()),
+                rankingOf(topKeysByTime),
+                rankingOf(topKeysByBytes));
     }
 
-    private static List<Ranked> ranked(@Nullable TopKeys keys) {
-        return keys == null ? List.of() : keys.largest();
+    private static List<Ranked> rankingOf(@Nullable TopKeys keys) {
+        return keys == null ? List.of() : keys.ranking();
     }
 }

@@ -16,7 +16,7 @@ public final class InfoLines {
     }
 
     /// Begins a section.
-    public InfoLines title(String title) {
+    public InfoLines beginSection(String title) {
         if (hasSection) {
             output.accept("");
         }
@@ -45,16 +45,16 @@ public final class InfoLines {
     }
 
     /// A percentage with two decimal places.
-    public InfoLines percent(String name, long part, long whole) {
+    public InfoLines percentLine(String name, long part, long whole) {
         return line(name, String.format(Locale.ROOT, "%.2f%%", whole == 0 ? 0 : part * 100.0 / whole));
     }
 
     /// A number of bytes, followed by the same in a readable form: `name` and `name_human`.
-    public InfoLines bytes(String name, long value) {
-        return line(name, value).line(name + "_human", human(value));
+    public InfoLines bytesWithHuman(String name, long value) {
+        return line(name, value).line(name + "_human", formatHumanBytes(value));
     }
 
-    private static String human(long bytes) {
+    private static String formatHumanBytes(long bytes) {
         if (bytes < 1024) {
             return bytes + "B";
         }

@@ -13,7 +13,7 @@ public final class LatencyEvents {
     private static final int SAMPLES_MAX = 160;
 
     private final Clock clock;
-    private final Map<String, Series> series = new LinkedHashMap<>();
+    private final Map<String, Series> seriesByEvent = new LinkedHashMap<>();
     private volatile long thresholdMs;
 
     public LatencyEvents(Clock clock) {
@@ -21,7 +21,7 @@ public final class LatencyEvents {
     }
 
     /// Sets the threshold: events that take at least this long are recorded; 0 for none.
-    public void thresholdMs(long milliseconds) {
+    public void setThresholdMs(long milliseconds) {
         thresholdMs = milliseconds;
     }
 
@@ -32,25 +32,25 @@ public final class LatencyEvents {
     /// Records an event if it took long enough.
     ///
     /// @param event the event's name as in Redis: `command`, `expire-cycle`…
-    public void took(String event, long ns) {
+    public void recordIfSlow(String event, long ns) {
         long threshold = thresholdMs;
         if (threshold > 0 && ns >= threshold * 1_000_000) {
-            add(event, ns / 1_000_000);
+            addSample(event, ns / 1_000_000);
         }
     }
 
-    private synchronized void add(String event, long ms) {
-        series.computeIfAbsent(event, Series::new).add(clock.nowMs() / 1000, ms);
+    private synchronized void addSample(String event, long ms) {
+        seriesByEvent.computeIfAbsent(event, Series::new).add(clock.nowMs() / 1000, ms);
     }
 
     /// All kinds of events so far, with copies of their samples.
-    public synchronized List<Series> all() {
-        return series.values().stream().map(Series::copy).toList();
+    public synchronized List<Series> allSeries() {
+        return seriesByEvent.values().stream().map(Series::copy).toList();
     }
 
     /// Finds one kind of event by its name, ignoring case; null if no such event was recorded.
-    public synchronized @Nullable Series find(String event) {
-        for (var one : series.values()) {
+    public synchronized @Nullable Series findSeries(String event) {
+        for (var one : seriesByEvent.values()) {
             if (one.event.equalsIgnoreCase(event)) {
                 return one.copy();
             }
@@ -62,8 +62,8 @@ public final class LatencyEvents {
     ///
     /// @return the number of kinds
     public synchronized int clear() {
-        int count = series.size();
-        series.clear();
+        int count = seriesByEvent.size();
+        seriesByEvent.clear();
         return count;
     }
 
@@ -71,11 +71,11 @@ public final class LatencyEvents {
     ///
     /// @return the number of kinds that were removed
     public synchronized int clear(String event) {
-        return series.keySet().removeIf(name -> name.equals(Ascii.toLowerCase(event))) ? 1 : 0;
+        return seriesByEvent.keySet().removeIf(name -> name.equals(Ascii.toLowerCase(event))) ? 1 : 0;
     }
 
     /// The time of an event in seconds since 1970, and its duration.
-    public record Sample(long seconds, long ms) {}
+    public record Sample(long timestampSeconds, long durationMs) {}
 
     /// The samples of one kind of event, the oldest first.
     public static final class Series {
@@ -89,8 +89,8 @@ public final class LatencyEvents {
 
         private void add(long seconds, long ms) {
             maxMs = Math.max(maxMs, ms);
-            if (!samples.isEmpty() && samples.getLast().seconds == seconds) {
-                samples.set(samples.size() - 1, new Sample(seconds, Math.max(ms, samples.getLast().ms)));
+            if (!samples.isEmpty() && samples.getLast().timestampSeconds == seconds) {
+                samples.set(samples.size() - 1, new Sample(seconds, Math.max(ms, samples.getLast().durationMs)));
                 return;
             }
             if (samples.size() == SAMPLES_MAX) {
@@ -114,7 +114,7 @@ public final class LatencyEvents {
             return samples;
         }
 
-        public Sample latest() {
+        public Sample latestSample() {
             return samples.getLast();
         }
 

@@ -15,15 +15,15 @@ public final class LatencyHistogram {
     /// Longer durations are counted as this one.
     public static final long NS_MAX = 1_000_000_000;
 
-    private static final int WIDTH_1 = 256;
-    private static final int HALF_BITS = 7;
-    private static final int HALF = 1 << HALF_BITS;
+    private static final int EXACT_BUCKET_COUNT = 256;
+    private static final int SUB_BUCKET_BITS = 7;
+    private static final int SUB_BUCKET_COUNT = 1 << SUB_BUCKET_BITS;
 
-    private static final int BUCKETS = index(NS_MAX) + 1;
+    private static final int BUCKETS = bucketOf(NS_MAX) + 1;
     private static final long[] ZEROS = new long[BUCKETS];
 
     private final LongBuffer counts;
-    private long total;
+    private long totalCount;
 
     /// A histogram in the heap, for temporary use.
     public LatencyHistogram() {
@@ -37,7 +37,7 @@ public final class LatencyHistogram {
     /// A histogram outside the heap. Those of all commands would take much of a small heap.
     ///
     /// @return null if the process is near its ceiling, because the memory is never freed
-    static @Nullable LatencyHistogram offHeap() {
+    static @Nullable LatencyHistogram tryAllocateOffHeap() {
         if (MemoryCeiling.PROCESS.isNearCeiling()) {
             return null;
         }
@@ -48,58 +48,58 @@ public final class LatencyHistogram {
 
     /// Counts an event that happened `times` times.
     public void add(long ns, long times) {
-        addAt(index(Math.clamp(ns, 1, NS_MAX)), times);
+        addToBucket(bucketOf(Math.clamp(ns, 1, NS_MAX)), times);
     }
 
-    private void addAt(int index, long times) {
+    private void addToBucket(int index, long times) {
         counts.put(index, counts.get(index) + times);
-        total += times;
+        totalCount += times;
     }
 
     /// Sets all counters to 0.
     public void clear() {
-        if (total > 0) {
+        if (totalCount > 0) {
             counts.put(0, ZEROS);
-            total = 0;
+            totalCount = 0;
         }
     }
 
     /// Adds the counts of another histogram.
     public void addAll(LatencyHistogram other) {
         for (int i = 0; i < BUCKETS; i++) {
-            addAt(i, other.counts.get(i));
+            addToBucket(i, other.counts.get(i));
         }
     }
 
-    public long total() {
-        return total;
+    public long totalCount() {
+        return totalCount;
     }
 
     /// The duration that this share of the events did not exceed, rounded as in Redis.
     ///
     /// @param percent from 0 to 100
     public long percentileNs(double percent) {
-        long wanted = Math.max(1, (long) (percent / 100 * total + 0.5));
+        long wanted = Math.max(1, (long) (percent / 100 * totalCount + 0.5));
         long seen = 0;
         int at = 0;
         while (at < BUCKETS - 1 && seen + counts.get(at) < wanted) {
             seen += counts.get(at++);
         }
-        return percent == 0 ? lowest(at) : highest(at);
+        return percent == 0 ? bucketLowerBoundNs(at) : bucketUpperBoundNs(at);
     }
 
     /// Reports how many events took at most 1, 2, 4, 8… microseconds. Skips the steps at which the count does not grow.
-    public void forEachPowerOfTwo(Level level) {
+    public void forEachPowerOfTwo(Level consumer) {
         long before = 0;
         long seen = 0;
         int next = 0;
-        for (long bound = 1024; seen < total && bound <= 2 * NS_MAX; bound *= 2) {
-            int last = index(bound);
+        for (long bound = 1024; seen < totalCount && bound <= 2 * NS_MAX; bound *= 2) {
+            int last = bucketOf(bound);
             while (next <= last && next < BUCKETS) {
                 seen += counts.get(next++);
             }
             if (seen > before) {
-                level.is(highest(last) / 1000, seen);
+                consumer.accept(bucketUpperBoundNs(last) / 1000, seen);
                 before = seen;
             }
         }
@@ -108,25 +108,25 @@ public final class LatencyHistogram {
     /// Receives how many events took at most this long.
     @FunctionalInterface
     public interface Level {
-        void is(long microseconds, long count);
+        void accept(long microseconds, long count);
     }
 
-    private static int index(long ns) {
-        int shift = 56 - Long.numberOfLeadingZeros(ns | (WIDTH_1 - 1));
-        return (shift << HALF_BITS) + (int) (ns >>> shift);
+    private static int bucketOf(long ns) {
+        int shift = 56 - Long.numberOfLeadingZeros(ns | (EXACT_BUCKET_COUNT - 1));
+        return (shift << SUB_BUCKET_BITS) + (int) (ns >>> shift);
     }
 
-    private static long lowest(int index) {
-        int shift = shift(index);
-        return (long) (index - (shift << HALF_BITS)) << shift;
+    private static long bucketLowerBoundNs(int index) {
+        int shift = bucketWidthShift(index);
+        return (long) (index - (shift << SUB_BUCKET_BITS)) << shift;
     }
 
-    private static long highest(int index) {
-        int shift = shift(index);
-        return ((long) (index - (shift << HALF_BITS) + 1) << shift) - 1;
+    private static long bucketUpperBoundNs(int index) {
+        int shift = bucketWidthShift(index);
+        return ((long) (index - (shift << SUB_BUCKET_BITS) + 1) << shift) - 1;
     }
 
-    private static int shift(int index) {
-        return index < WIDTH_1 ? 0 : (index - HALF) >> HALF_BITS;
+    private static int bucketWidthShift(int index) {
+        return index < EXACT_BUCKET_COUNT ? 0 : (index - SUB_BUCKET_COUNT) >> SUB_BUCKET_BITS;
     }
 }

@@ -6,77 +6,77 @@ import org.jspecify.annotations.Nullable;
 /// values.
 ///
 /// No other thread resets them: CONFIG RESETSTAT begins a new epoch, so that counters of older epochs are ignored, and
-/// the loop clears its own [when it next counts][#enterEpoch()].
+/// the loop clears its own [when it next counts][#clearIfReset()].
 public final class LoopCounters {
     /// Commands run.
-    public long commands;
+    public long commandsRun;
 
     /// Reads that found a key, and reads that did not.
-    public long hits;
+    public long keyspaceHits;
 
-    public long misses;
+    public long keyspaceMisses;
 
     /// The counters for each command.
-    public final CommandCounters ofCommands = new CommandCounters(this::addSharedLatency);
+    public final CommandCounters commandCounters = new CommandCounters(this::addSharedLatency);
 
     /// The cost of commands for each slot; null while it is not needed.
-    private volatile @Nullable SlotCounters ofSlots;
+    private volatile @Nullable SlotCounters slotCounters;
 
-    private final Counters all;
-    private int epoch;
+    private final Counters nodeCounters;
+    private int resetGeneration;
     private boolean skipsSlots;
 
-    LoopCounters(Counters all) {
-        this.all = all;
-        this.epoch = all.epoch();
+    LoopCounters(Counters nodeCounters) {
+        this.nodeCounters = nodeCounters;
+        this.resetGeneration = nodeCounters.resetGeneration();
     }
 
     /// Clears the counters if there was a reset. The loop calls it before it counts.
-    public void enterEpoch() {
-        int now = all.epoch();
-        if (epoch != now) {
-            commands = 0;
-            hits = 0;
-            misses = 0;
-            ofCommands.clear();
-            ofSlots = null;
-            epoch = now;
+    public void clearIfReset() {
+        int now = nodeCounters.resetGeneration();
+        if (resetGeneration != now) {
+            commandsRun = 0;
+            keyspaceHits = 0;
+            keyspaceMisses = 0;
+            commandCounters.clear();
+            slotCounters = null;
+            resetGeneration = now;
         }
     }
 
     /// Leaves out the counters for each slot, which take 384 KB.
-    public void skipSlots() {
+    public void disableSlotCounters() {
         skipsSlots = true;
     }
 
     /// The cost of commands for each slot; null if it is not counted. Called by the loop.
-    public @Nullable SlotCounters ofSlots() {
-        if (!all.countsSlots() || skipsSlots) {
+    public @Nullable SlotCounters slotCounters() {
+        if (!nodeCounters.countsSlots() || skipsSlots) {
             return null;
         }
-        var counters = ofSlots;
+        var counters = slotCounters;
         if (counters == null) {
             counters = new SlotCounters();
-            ofSlots = counters;
+            slotCounters = counters;
         }
         return counters;
     }
 
     private void addSharedLatency(int command, long ns) {
-        if (epoch == all.epoch()) {
-            all.addSharedLatency(command, ns);
+        if (resetGeneration == nodeCounters.resetGeneration()) {
+            nodeCounters.addSharedLatency(command, ns);
         }
     }
 
     /// Adds the counters for each slot to `sum`.
     void addSlotsTo(SlotCounters sum) {
-        var counters = ofSlots;
+        var counters = slotCounters;
         if (counters != null) {
             sum.add(counters);
         }
     }
 
-    boolean isOf(int asked) {
-        return epoch == asked;
+    boolean isOfGeneration(int generation) {
+        return resetGeneration == generation;
     }
 }

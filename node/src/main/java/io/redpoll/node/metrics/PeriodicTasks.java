@@ -21,15 +21,15 @@ public final class PeriodicTasks {
     private static final long IDLE_OPERATIONS_PER_SECOND = 50;
 
     private final ScheduledExecutorService timer;
-    private final LongSupplier operations;
+    private final LongSupplier operationCount;
     private final List<Runnable> tasks = new CopyOnWriteArrayList<>();
-    private long operationsBefore;
+    private long previousOperationCount;
     private long periodMs = PERIOD_MS;
 
-    /// @param operations number of commands and changes since the start
-    public PeriodicTasks(ScheduledExecutorService timer, LongSupplier operations) {
+    /// @param operationCount number of commands and changes since the start
+    public PeriodicTasks(ScheduledExecutorService timer, LongSupplier operationCount) {
         this.timer = timer;
-        this.operations = operations;
+        this.operationCount = operationCount;
     }
 
     public void add(Runnable task) {
@@ -48,9 +48,9 @@ public final class PeriodicTasks {
                 LOG.log(Level.SEVERE, "A periodic task failed; it will run again", e);
             }
         }
-        long now = operations.getAsLong();
-        long perSecond = (now - operationsBefore) * 1_000 / periodMs;
-        operationsBefore = now;
+        long now = operationCount.getAsLong();
+        long perSecond = (now - previousOperationCount) * 1_000 / periodMs;
+        previousOperationCount = now;
         periodMs = perSecond > IDLE_OPERATIONS_PER_SECOND ? PERIOD_MS : IDLE_PERIOD_MS;
         try {
             start();

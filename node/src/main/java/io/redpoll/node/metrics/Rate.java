@@ -9,26 +9,26 @@ public final class Rate {
 
     private final long[] timesNs = new long[SAMPLES];
     private final long[] counts = new long[SAMPLES];
-    private int taken;
+    private int samplesTaken;
     private volatile long perSecond;
 
     /// Records the current value of the counter.
-    public void sample(long nowNs, long count) {
-        if (taken > 0) {
-            int first = first(nowNs);
+    public void addSample(long nowNs, long count) {
+        if (samplesTaken > 0) {
+            int first = oldestSampleIndex(nowNs);
             long growth = Math.max(0, count - counts[first]);
             double seconds = (nowNs - timesNs[first]) / 1e9;
             perSecond = seconds <= 0 ? 0 : Math.round(growth / seconds);
         }
-        timesNs[taken % SAMPLES] = nowNs;
-        counts[taken % SAMPLES] = count;
-        taken++;
+        timesNs[samplesTaken % SAMPLES] = nowNs;
+        counts[samplesTaken % SAMPLES] = count;
+        samplesTaken++;
     }
 
     /// The index of the oldest sample in the window; that of the newest sample if all are older than the window.
-    private int first(long nowNs) {
-        int first = taken - 1;
-        while (first > 0 && taken - first < SAMPLES && nowNs - timesNs[(first - 1) % SAMPLES] <= WINDOW_NS) {
+    private int oldestSampleIndex(long nowNs) {
+        int first = samplesTaken - 1;
+        while (first > 0 && samplesTaken - first < SAMPLES && nowNs - timesNs[(first - 1) % SAMPLES] <= WINDOW_NS) {
             first--;
         }
         return first % SAMPLES;

@@ -18,52 +18,52 @@ public final class RecentEntries<E> {
     public static final long BYTES_MAX = Math.min(8 << 20, HeapBudget.LOGS.bytesMax() / 6);
 
     /// The approximate heap memory of an entry, without its texts.
-    private static final int ENTRY_BYTES = 200;
+    private static final int ENTRY_OVERHEAD_BYTES = 200;
 
     private final ToLongFunction<E> textBytes;
     private final Deque<E> entries = new ArrayDeque<>();
-    private final HeapAccount heap = HeapBudget.LOGS.openAccount(BYTES_MAX);
+    private final HeapAccount heapAccount = HeapBudget.LOGS.openAccount(BYTES_MAX);
 
     /// @param textBytes estimates the heap memory of an entry's texts
     public RecentEntries(ToLongFunction<E> textBytes) {
         this.textBytes = textBytes;
     }
 
-    /// Adds an entry at the front. Removes the oldest entries if there are more than `max`, or if they take too much
-    /// memory.
-    public void add(E entry, long max) {
+    /// Adds an entry at the front. Removes the oldest entries if there are more than `entriesMax`, or if they take
+    /// too much memory.
+    public void add(E entry, long entriesMax) {
         entries.addFirst(entry);
-        heap.charge(bytesOf(entry));
-        trim(max);
+        heapAccount.charge(bytesOf(entry));
+        trim(entriesMax);
     }
 
     private long bytesOf(E entry) {
-        return ENTRY_BYTES + textBytes.applyAsLong(entry);
+        return ENTRY_OVERHEAD_BYTES + textBytes.applyAsLong(entry);
     }
 
-    /// Forgets the oldest if there are more than `max`.
-    private void trim(long max) {
-        while (entries.size() > max || heap.usedBytes() > heap.bytesMax()) {
-            heap.release(bytesOf(entries.removeLast()));
+    /// Forgets the oldest if there are more than `entriesMax`.
+    private void trim(long entriesMax) {
+        while (entries.size() > entriesMax || heapAccount.usedBytes() > heapAccount.bytesMax()) {
+            heapAccount.release(bytesOf(entries.removeLast()));
         }
     }
 
     /// Removes and returns the newest entry that matches; null if there is none.
-    public @Nullable E remove(Predicate<E> wanted) {
+    public @Nullable E removeNewestMatch(Predicate<E> wanted) {
         for (var all = entries.iterator(); all.hasNext(); ) {
             var entry = all.next();
             if (wanted.test(entry)) {
                 all.remove();
-                heap.release(bytesOf(entry));
+                heapAccount.release(bytesOf(entry));
                 return entry;
             }
         }
         return null;
     }
 
-    /// The newest `max` entries at most, newest first.
-    public List<E> latest(long max) {
-        return entries.stream().limit(max).toList();
+    /// The newest `entriesMax` entries at most, newest first.
+    public List<E> latest(long entriesMax) {
+        return entries.stream().limit(entriesMax).toList();
     }
 
     public int size() {
@@ -72,6 +72,6 @@ public final class RecentEntries<E> {
 
     public void clear() {
         entries.clear();
-        heap.release(heap.usedBytes());
+        heapAccount.release(heapAccount.usedBytes());
     }
 }

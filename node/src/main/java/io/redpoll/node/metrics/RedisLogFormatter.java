@@ -54,30 +54,30 @@ public final class RedisLogFormatter extends Formatter {
     /// Longer texts are truncated, because they may come from another process, and a line takes many copies of them.
     private static final int TEXT_LENGTH_MAX = 16 << 10;
 
-    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern(
+    private static final DateTimeFormatter LEGACY_TIME_FORMAT = DateTimeFormatter.ofPattern(
                     "dd MMM yyyy HH:mm:ss.SSS", Locale.ENGLISH)
             .withZone(ZoneId.systemDefault());
 
-    private static final DateTimeFormatter ISO_TIME =
+    private static final DateTimeFormatter ISO_TIME_FORMAT =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSxxx").withZone(ZoneId.systemDefault());
 
     /// Kept in a field, because the log manager drops a logger without references, together with its level.
-    private static final Logger OWN = Logger.getLogger("io.redpoll");
+    private static final Logger REDPOLL_LOGGER = Logger.getLogger("io.redpoll");
 
     /// gRPC warns with a stack trace for every stream that was open when a peer disconnected, and for every attempt to
     /// resolve an unknown host name. Our own log lines already report both.
-    private static final Logger RPC = Logger.getLogger("io.grpc");
+    private static final Logger GRPC_LOGGER = Logger.getLogger("io.grpc");
 
     private final long pid = ProcessHandle.current().pid();
     private final Supplier<Character> role;
     private final Format format;
-    private final TimestampFormat timestamps;
+    private final TimestampFormat timestampFormat;
 
     /// @param role the current role of the process
-    public RedisLogFormatter(Supplier<Character> role, Format format, TimestampFormat timestamps) {
+    public RedisLogFormatter(Supplier<Character> role, Format format, TimestampFormat timestampFormat) {
         this.role = role;
         this.format = format;
-        this.timestamps = timestamps;
+        this.timestampFormat = timestampFormat;
     }
 
     /// Writes all log messages of the process in this format, without buffering. Also logs exceptions that end a
@@ -86,13 +86,13 @@ public final class RedisLogFormatter extends Formatter {
     /// @param level the lowest level that is logged
     /// @param file to which lines are added; empty for standard output
     /// @throws IOException if the file cannot be written
-    public static void install(RedisLogFormatter lines, Level level, String file) throws IOException {
+    public static void install(RedisLogFormatter formatter, Level level, String file) throws IOException {
         OutputStream to = file.isEmpty() ? System.out : new LogFile(Path.of(file));
         var root = Logger.getLogger("");
         for (var handler : root.getHandlers()) {
             root.removeHandler(handler);
         }
-        Handler output = new StreamHandler(to, lines) {
+        Handler output = new StreamHandler(to, formatter) {
             @Override
             public synchronized void publish(LogRecord entry) {
                 super.publish(entry);
@@ -103,7 +103,7 @@ public final class RedisLogFormatter extends Formatter {
         var throttle = new WarningThrottle(MonotonicClock.SYSTEM);
         output.setFilter(entry -> !isAboutClosedConnection(entry) && throttle.isLoggable(entry));
         root.addHandler(output);
-        level(level);
+        setLogLevel(level);
         logUncaughtExceptions();
     }
 
@@ -116,31 +116,31 @@ public final class RedisLogFormatter extends Formatter {
 
     /// Logs an exception that ends a thread, which the JVM would print with a stack trace whatever its cause.
     public static void logUncaughtExceptions() {
-        Thread.setDefaultUncaughtExceptionHandler((thread, thrown) ->
-                OWN.log(Level.SEVERE, "The thread " + thread.getName() + " has ended with an exception", thrown));
+        Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> REDPOLL_LOGGER.log(
+                Level.SEVERE, "The thread " + thread.getName() + " has ended with an exception", thrown));
     }
 
     /// Replaces the format of log lines.
-    public static void change(RedisLogFormatter lines) {
+    public static void replaceFormatter(RedisLogFormatter formatter) {
         for (var handler : Logger.getLogger("").getHandlers()) {
-            handler.setFormatter(lines);
+            handler.setFormatter(formatter);
         }
     }
 
     /// Changes the lowest level that is logged.
-    public static void level(Level level) {
+    public static void setLogLevel(Level level) {
         Logger.getLogger("").setLevel(level.intValue() > Level.WARNING.intValue() ? level : Level.WARNING);
-        OWN.setLevel(level);
-        RPC.setLevel(Level.SEVERE);
+        REDPOLL_LOGGER.setLevel(level);
+        GRPC_LOGGER.setLevel(Level.SEVERE);
     }
 
     @Override
     public String format(LogRecord entry) {
-        var message = message(entry);
+        var message = messageWithCause(entry);
         var level = entry.getLevel();
         return switch (format) {
             case LEGACY ->
-                "%d:%c %s %c %s%n".formatted(pid, role.get(), timestamp(entry), sign(level), indented(message));
+                "%d:%c %s %c %s%n".formatted(pid, role.get(), timestamp(entry), levelSymbol(level), indented(message));
             case LOGFMT ->
                 "pid=%d role=%s timestamp=\"%s\" level=%s message=%s%n"
                         .formatted(pid, roleName(), timestamp(entry), levelName(level), quoted(message));
@@ -151,7 +151,7 @@ public final class RedisLogFormatter extends Formatter {
     }
 
     /// Only a bug gets a stack trace. Ratis attaches one also to ordinary failures.
-    private String message(LogRecord entry) {
+    private String messageWithCause(LogRecord entry) {
         var message = truncated(String.valueOf(formatMessage(withTruncatedTexts(entry))));
         var thrown = entry.getThrown();
         if (thrown == null) {
@@ -183,9 +183,9 @@ public final class RedisLogFormatter extends Formatter {
     }
 
     private String timestamp(LogRecord entry) {
-        return switch (timestamps) {
-            case LEGACY -> TIME.format(entry.getInstant());
-            case ISO8601 -> ISO_TIME.format(entry.getInstant());
+        return switch (timestampFormat) {
+            case LEGACY -> LEGACY_TIME_FORMAT.format(entry.getInstant());
+            case ISO8601 -> ISO_TIME_FORMAT.format(entry.getInstant());
             case MILLISECONDS -> Long.toString(entry.getMillis());
         };
     }
@@ -207,7 +207,7 @@ public final class RedisLogFormatter extends Formatter {
         return new JsonPrimitive(text).toString();
     }
 
-    private static char sign(Level level) {
+    private static char levelSymbol(Level level) {
         return switch (levelName(level)) {
             case "warning" -> '#';
             case "notice" -> '*';

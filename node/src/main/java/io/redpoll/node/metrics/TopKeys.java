@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /// is among the largest. From then on the key is counted exactly. A sum is never underestimated, and is overestimated
 /// by less than a thousandth of the total of all keys. Not thread-safe.
 final class TopKeys {
-    private static final int ROWS = 4;
-    private static final int COLUMNS = 1 << 13;
+    private static final int SKETCH_ROWS = 4;
+    private static final int SKETCH_COLUMNS = 1 << 13;
 
     private static final class Kept {
         final byte[] name;
@@ -28,7 +28,7 @@ final class TopKeys {
             this.sum = sum;
         }
 
-        boolean is(Slice key) {
+        boolean hasName(Slice key) {
             if (hash != key.hash() || name.length != key.length()) {
                 return false;
             }
@@ -40,15 +40,15 @@ final class TopKeys {
         }
     }
 
-    private final long[] sketch = new long[ROWS * COLUMNS];
-    private final @Nullable Kept[] kept;
+    private final long[] sketch = new long[SKETCH_ROWS * SKETCH_COLUMNS];
+    private final @Nullable Kept[] topKeys;
 
     /// For the names. A search has two rankings.
-    private final HeapAccount heap = HeapBudget.LOGS.openAccount(RecentEntries.BYTES_MAX / 2);
+    private final HeapAccount heapAccount = HeapBudget.LOGS.openAccount(RecentEntries.BYTES_MAX / 2);
 
     /// @param count how many keys are wanted, at least one
     TopKeys(int count) {
-        kept = new Kept[count];
+        topKeys = new Kept[count];
     }
 
     /// @param key copied if it becomes one of the top keys; ignored if it is longer than `Slice.TEXT_BYTES_MAX`
@@ -56,15 +56,15 @@ final class TopKeys {
         if (key.length() > Slice.TEXT_BYTES_MAX) {
             return;
         }
-        long sum = raise(key.hash(), amount);
+        long sum = addToSketch(key.hash(), amount);
         int least = 0;
-        for (int i = 0; i < kept.length; i++) {
-            var each = kept[i];
+        for (int i = 0; i < topKeys.length; i++) {
+            var each = topKeys[i];
             if (each == null) {
-                keep(i, key, sum);
+                storeTopKey(i, key, sum);
                 return;
             }
-            if (each.is(key)) {
+            if (each.hasName(key)) {
                 each.sum += amount;
                 return;
             }
@@ -73,37 +73,37 @@ final class TopKeys {
             }
         }
         if (sum > sumAt(least)) {
-            keep(least, key, sum);
+            storeTopKey(least, key, sum);
         }
     }
 
     /// Ignores the key if there is no room for its name.
-    private void keep(int index, Slice key, long sum) {
-        var replaced = kept[index];
-        if (heap.tryCharge((long) key.length() - (replaced == null ? 0 : replaced.name.length))) {
-            kept[index] = new Kept(key, sum);
+    private void storeTopKey(int index, Slice key, long sum) {
+        var replaced = topKeys[index];
+        if (heapAccount.tryCharge((long) key.length() - (replaced == null ? 0 : replaced.name.length))) {
+            topKeys[index] = new Kept(key, sum);
         }
     }
 
     void clear() {
-        Arrays.fill(kept, null);
-        heap.release(heap.usedBytes());
+        Arrays.fill(topKeys, null);
+        heapAccount.release(heapAccount.usedBytes());
     }
 
     private long sumAt(int index) {
-        var each = kept[index];
+        var each = topKeys[index];
         return each == null ? 0 : each.sum;
     }
 
     /// Adds to the sketch and returns the sum that it now estimates.
-    private long raise(long hash, long amount) {
+    private long addToSketch(long hash, long amount) {
         long sum = Long.MAX_VALUE;
-        for (int row = 0; row < ROWS; row++) {
-            sum = Math.min(sum, sketch[cell(row, hash)]);
+        for (int row = 0; row < SKETCH_ROWS; row++) {
+            sum = Math.min(sum, sketch[cellIndex(row, hash)]);
         }
         sum += amount;
-        for (int row = 0; row < ROWS; row++) {
-            int cell = cell(row, hash);
+        for (int row = 0; row < SKETCH_ROWS; row++) {
+            int cell = cellIndex(row, hash);
             sketch[cell] = Math.max(sketch[cell], sum);
         }
         return sum;
@@ -111,14 +111,15 @@ final class TopKeys {
 
     /// A cell in a row of the sketch. The hash functions of all rows are made from two halves of one hash (Kirsch and
     /// Mitzenmacher, 2006).
-    private static int cell(int row, long hash) {
-        int column = ((int) hash + row * (int) ((hash >>> 32) | 1)) >>> (32 - Integer.numberOfTrailingZeros(COLUMNS));
-        return row * COLUMNS + column;
+    private static int cellIndex(int row, long hash) {
+        int column =
+                ((int) hash + row * (int) ((hash >>> 32) | 1)) >>> (32 - Integer.numberOfTrailingZeros(SKETCH_COLUMNS));
+        return row * SKETCH_COLUMNS + column;
     }
 
     /// The keys with the largest sums, the largest first.
-    List<HotKeys.Ranked> largest() {
-        return Arrays.stream(kept)
+    List<HotKeys.Ranked> ranking() {
+        return Arrays.stream(topKeys)
                 .flatMap(Stream::ofNullable)
                 .map(each -> new HotKeys.Ranked(each.name, each.sum))
                 .sorted(Comparator.comparingLong((HotKeys.Ranked each) -> each.cost)

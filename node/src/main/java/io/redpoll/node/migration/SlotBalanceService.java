@@ -71,10 +71,10 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
         }
         keyspace.evictionLimit().roomBytes().ifPresent(reply::setRoomBytes);
         if (counters.countsSlots()) {
-            var cost = counters.ofSlots();
-            reply.setMeasuredUs(counters.slotsCountedUs());
+            var cost = counters.sumSlotCounters();
+            reply.setMeasuredUs(counters.slotCountingElapsedUs());
             for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-                reply.addProcessorUs(cost.us(slot));
+                reply.addProcessorUs(cost.durationUs(slot));
             }
         }
     }

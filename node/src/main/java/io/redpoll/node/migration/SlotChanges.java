@@ -77,7 +77,7 @@ final class SlotChanges implements AutoCloseable {
         this.slots = slots;
         this.finder = new CommandFinder(commands, true);
         journal.activate();
-        var opened = journal.reader(journal.publishedEnd());
+        var opened = journal.openReader(journal.publishedEnd());
         if (opened == null) {
             throw new IOException("the data was replaced meanwhile");
         }
@@ -125,7 +125,7 @@ final class SlotChanges implements AutoCloseable {
 
     /// Whether so much of the journal is unread that it should be read soon.
     boolean isFarBehind() {
-        return journal.end() - reader.end() > LAG_BYTES_MAX;
+        return journal.end() - reader.endPosition() > LAG_BYTES_MAX;
     }
 
     /// Reads some records, and adds the commands that the target must run.
@@ -134,7 +134,7 @@ final class SlotChanges implements AutoCloseable {
     /// @return false if all records before `end` were read already
     /// @throws IOException if the copy must begin again
     boolean read(long end, MigrationBuffer into) throws IOException {
-        if (reader.end() >= end) {
+        if (reader.endPosition() >= end) {
             reach(end);
             return false;
         }
@@ -145,9 +145,9 @@ final class SlotChanges implements AutoCloseable {
             LockSupport.parkNanos(UNPUBLISHED_WAIT_NS); // another thread is writing the next record
             return true;
         }
-        for (int at = 0; at < reader.length(); at += Frame.size(reader.address() + at)) {
-            long frame = reader.address() + at;
-            boolean isCommand = (Frame.flags(frame) & (Frame.EPOCH | Frame.NOOP)) == 0;
+        for (int at = 0; at < reader.polledBytes(); at += Frame.size(reader.polledAddress() + at)) {
+            long frame = reader.polledAddress() + at;
+            boolean isCommand = (Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0;
             if (isCommand && (Frame.slot(frame) == Frame.NO_SLOT || slots.get(Frame.slot(frame)))) {
                 reach(reader.position() + at);
                 readRecord(frame, into);
@@ -163,8 +163,8 @@ final class SlotChanges implements AutoCloseable {
     }
 
     private void readRecord(long frame, MigrationBuffer into) throws IOException {
-        long end = Frame.payload(frame) + Frame.length(frame);
-        for (long at = Frame.payload(frame); at < end; ) {
+        long end = Frame.payloadAddress(frame) + Frame.payloadLength(frame);
+        for (long at = Frame.payloadAddress(frame); at < end; ) {
             requests.clear();
             long next = parser.read(at, end, requests, 1); // all commands of a script may not fit into the heap
             if (requests.count() == 0) {

@@ -6,13 +6,13 @@ import io.redpoll.platform.bytes.Slice;
 public interface CommandOutput {
     /// Begins a command whose first argument is the key.
     ///
-    /// @param arguments how many follow the key
-    void command(String name, int arguments);
+    /// @param argumentCount how many follow the key
+    void command(String name, int argumentCount);
 
-    void argument(long value);
+    void addArgument(long value);
 
-    void argument(byte[] value);
+    void addArgument(byte[] value);
 
     /// The value is valid during the call only.
-    void argument(Slice value);
+    void addArgument(Slice value);
 }

@@ -6,10 +6,10 @@ import io.redpoll.platform.bytes.Slice;
 /// kind.
 public interface ModuleInput {
     /// A number of 64 bits; negative if the highest is set.
-    long unsigned() throws ModuleDataException;
+    long readUnsigned() throws ModuleDataException;
 
-    double real() throws ModuleDataException;
+    double readDouble() throws ModuleDataException;
 
     /// Valid until the next item is read.
-    Slice string() throws ModuleDataException;
+    Slice readString() throws ModuleDataException;
 }

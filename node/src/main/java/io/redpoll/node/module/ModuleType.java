@@ -10,19 +10,19 @@ import java.util.function.LongBinaryOperator;
 /// Implementations have no state; the caller has locked the slot, or owns the value.
 public interface ModuleType {
     /// The number in the records, from 7 to 15. It is never written to a file.
-    int code();
+    int typeCode();
 
     /// Redis's name, for TYPE, SCAN and RDB files: nine letters, digits, `-` or `_`.
     String name();
 
     /// The version of Redis's encoding that [#save] writes and [#load] reads, from 0 to 1023.
-    int version();
+    int encodingVersion();
 
     /// About how many blocks there are to free.
-    long blocks(long root);
+    long blockCount(long root);
 
     /// The memory of all blocks, as the allocator rounds it.
-    long bytes(long root);
+    long memoryBytes(long root);
 
     /// Frees all blocks.
     void free(SlabCache cache, long root);
@@ -42,9 +42,9 @@ public interface ModuleType {
     ///
     /// @return the memory that [#load] will take, in bytes
     /// @throws ModuleDataException if the data is not a valid value
-    long check(ModuleInput in) throws ModuleDataException;
+    long validateAndMeasure(ModuleInput in) throws ModuleDataException;
 
-    /// Makes a value of data that [#check] has accepted, and returns its root.
+    /// Makes a value of data that [#validateAndMeasure] has accepted, and returns its root.
     ///
     /// @throws ModuleDataException if the input fails; nothing stays allocated then
     long load(ModuleInput in, SlabCache cache) throws ModuleDataException;

@@ -67,9 +67,9 @@ public final class AppendOnlyFile implements AutoCloseable {
             return;
         }
         var currentWriter = writer;
-        transitory &= !next.appendOnly(); // a rewrite in progress then creates the permanent file
+        transitory &= !next.isAppendOnly(); // a rewrite in progress then creates the permanent file
         try {
-            if (currentWriter != null && !next.appendOnly() && !transitory) {
+            if (currentWriter != null && !next.isAppendOnly() && !transitory) {
                 writer = null;
                 switchOff(currentWriter);
                 LOG.log(
@@ -82,9 +82,9 @@ public final class AppendOnlyFile implements AutoCloseable {
                     LOG.log(
                             Level.WARNING,
                             "The append-only file stays in {0}. To move it to the new dir, switch appendonly off and on",
-                            currentWriter.config().path());
+                            currentWriter.config().appendDirectoryPath());
                 }
-            } else if (next.appendOnly()) {
+            } else if (next.isAppendOnly()) {
                 writer = AofWriter.startEmpty(journal, next, disk, clock, this::stopWriting);
             }
         } catch (IOException e) {
@@ -96,8 +96,8 @@ public final class AppendOnlyFile implements AutoCloseable {
     public void requireFileInDirectory() throws ConfigException {
         var files = fileConfig();
         if (isAppendOnly() && !files.directory().equals(config.directory())) {
-            throw new ConfigException("Rewriting config file: the append-only file is still in " + files.path()
-                    + ". To move it to the new dir, switch appendonly off and on");
+            throw new ConfigException("Rewriting config file: the append-only file is still in "
+                    + files.appendDirectoryPath() + ". To move it to the new dir, switch appendonly off and on");
         }
     }
 
@@ -133,7 +133,7 @@ public final class AppendOnlyFile implements AutoCloseable {
 
     private void switchOff(AofWriter currentWriter) throws IOException {
         currentWriter.switchOff();
-        new OutdatedMark(currentWriter.config(), disk).setOrWarn(shardId.get());
+        new OutdatedMark(currentWriter.config(), disk).writeOrWarn(shardId.get());
     }
 
     @FunctionalInterface

@@ -88,12 +88,12 @@ public final class DataLoader {
 
     /// Loads the RDB file at this address, and returns its size.
     private long loadRdb(Path path, long address, long size, Keyspace into, boolean dropsExpired) throws IOException {
-        if (!RdbHeader.isAt(address, size)) {
+        if (!RdbHeader.isPresentAt(address, size)) {
             throw new IOException(path + " is not an RDB file. Move it away, or set dbfilename to another file.");
         }
         var load = newLoad(path, address, size, into, dropsExpired);
         long bytes = run(load, this::loadLibrary);
-        positions.noteLoaded(load.position());
+        positions.noteLoaded(load.savedPosition());
         return bytes;
     }
 
@@ -101,14 +101,14 @@ public final class DataLoader {
         long nowMs = clock.nowMs();
         var reached = new LoadProgress(nowMs, size);
         progress = reached;
-        boolean checksums = snapshotConfig.get().checksums();
+        boolean checksums = snapshotConfig.get().usesChecksums();
         return new RdbLoad(path, address, size, into, nowMs, dropsExpired, checksums, reached);
     }
 
     private long run(RdbLoad load, RdbLoad.LibrarySink sink) throws IOException {
         long bytes = load.run(sink);
         LOG.log(Level.INFO, "Done loading RDB, keys loaded: {0}, keys expired: {1}.", new Object[] {
-            Long.toString(progress.keys()), Long.toString(progress.keysExpired())
+            Long.toString(progress.keysLoaded()), Long.toString(progress.keysExpired())
         });
         return bytes;
     }
@@ -123,11 +123,11 @@ public final class DataLoader {
             throws IOException {
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(path, arena);
-            if (!RdbHeader.isAt(mapped.address(), mapped.byteSize())) {
+            if (!RdbHeader.isPresentAt(mapped.address(), mapped.byteSize())) {
                 throw new IOException("the received data is not an RDB file");
             }
             var load = newLoad(path, mapped.address(), mapped.byteSize(), into, false);
-            load.endIf(isCancelled);
+            load.cancelWhen(isCancelled);
             var received = new ReceivedLibraries();
             run(load, received::add);
             streamDatabase.accept(load.streamDatabase());
@@ -174,7 +174,7 @@ public final class DataLoader {
                 }
 
                 @Override
-                public void fileEnds() {
+                public void onFileEnd() {
                     replay.finish();
                 }
 
@@ -196,14 +196,14 @@ public final class DataLoader {
             }
         }
         loaded.warnings().forEach(warning -> LOG.log(Level.WARNING, "{0}", warning));
-        loadedCommands = loaded.commands();
-        if (loaded.found()) {
+        loadedCommands = loaded.commandCount();
+        if (loaded.hasFiles()) {
             LOG.info(String.format(
                     Locale.ROOT,
                     "DB loaded from append only file: %.3f seconds; %,d commands, journal at %d in epoch %d",
                     (System.nanoTime() - began) / 1e9,
-                    loaded.commands(),
-                    loaded.end(),
+                    loaded.commandCount(),
+                    loaded.endPosition(),
                     loaded.epochs().epoch()));
         }
         return loaded;

@@ -85,7 +85,7 @@ public final class DataReloader {
         currentWriter.close();
         @Nullable Path saved;
         try {
-            saved = new AofRollback(file.fileConfig(), disk).cut(offset);
+            saved = new AofRollback(file.fileConfig(), disk).truncateAt(offset);
         } catch (IOException failure) {
             reloadForRollback();
             if (failure instanceof JournalException) {
@@ -139,7 +139,7 @@ public final class DataReloader {
             file.startEmpty();
             return;
         }
-        keyspace.swapWith(fresh, () -> journal.resetTo(loaded.end(), loaded.epochs()));
+        keyspace.swapWith(fresh, () -> journal.resetTo(loaded.endPosition(), loaded.epochs()));
         fresh.close();
         file.continueWriting(file.fileConfig(), loaded);
     }
@@ -173,9 +173,9 @@ public final class DataReloader {
             }
             var fresh = keyspaces.get();
             var loaded = loader.loadAppendOnlyFile(fresh, (_, _) -> {}); // the defragmenter may be waiting for a slot
-            if (loaded.end() != journal.end()) {
+            if (loaded.endPosition() != journal.end()) {
                 throw new IOException(
-                        "the append-only file ends at " + loaded.end() + ", the journal at " + journal.end());
+                        "the append-only file ends at " + loaded.endPosition() + ", the journal at " + journal.end());
             }
             keyspace.swapWithLocked(fresh);
             fresh.close();

@@ -61,7 +61,7 @@ public final class DumpCommands implements Family {
         var key = call.at(1);
         try (var writer = new RdbWriter().writes(version.get(), call.clockMs());
                 var reservation = new MemoryReservation(MemoryCeiling.PROCESS)) {
-            writer.checkGrowth(bytes -> reserve(reservation, bytes));
+            writer.setGrowthCheck(bytes -> reserve(reservation, bytes));
             dump(call, key, writer, reservation);
         }
     }
@@ -81,8 +81,8 @@ public final class DumpCommands implements Family {
                 return;
             }
             call.expect(value.length() / BYTES_RESTORED_IN_A_STEP);
-            writer.type(RdbType.STRING);
-            writer.string(value);
+            writer.writeTypeAndKey(RdbType.STRING);
+            writer.writeString(value);
         } else {
             var elements = call.keys().elements(key);
             if (elements == null) {
@@ -97,10 +97,10 @@ public final class DumpCommands implements Family {
             if (elements.isTimed()) {
                 version = versionWithTimes(writer.version());
             }
-            writer.elements(elements);
+            writer.writeCollection(elements);
         }
-        writer.littleEndian(version, 2);
-        writer.littleEndian(writer.checksum(), CHECKSUM_BYTES);
+        writer.writeLittleEndian(version, 2);
+        writer.writeLittleEndian(writer.checksum(), CHECKSUM_BYTES);
         reserve(reservation, writer.size());
         call.reply().bulk(writer.address(), writer.size());
     }
@@ -108,7 +108,7 @@ public final class DumpCommands implements Family {
     /// Returns the RDB version for a hash with fields that expire. Fails if the version cannot store their expiry
     /// times, because a key must not lose them when MIGRATE moves it.
     private static int versionWithTimes(RdbVersion version) {
-        if (version.fieldTimes() == RdbVersion.FieldTimes.NONE) {
+        if (version.fieldExpiryFormat() == RdbVersion.FieldTimes.NONE) {
             throw CommandException.error("The hash has fields that expire, which version " + version.number()
                     + " of the format cannot express: see rdb-version");
         }
@@ -193,12 +193,12 @@ public final class DumpCommands implements Family {
     /// Checks that the payload is exactly one value, and not an empty collection.
     private static void requireWhole(Call call, Slice payload) {
         try (var reader = new RdbReader(payload.address(), verified(payload))) {
-            long bytes = reader.expandedBytes();
+            long bytes = reader.decompressedValueBytes();
             call.expect(bytes / BYTES_RESTORED_IN_A_STEP);
             call.session().requireRoom(bytes);
             call.requireMemory(bytes);
             var size = new ValueSize(call.streams().limits());
-            if (!reader.value(size) || !reader.isAtEnd()) {
+            if (!reader.readValue(size) || !reader.isAtEnd()) {
                 throw CommandException.BAD_PAYLOAD;
             }
             reserveValue(call, size, payload);
@@ -209,11 +209,11 @@ public final class DumpCommands implements Family {
 
     private static void reserveValue(Call call, ValueSize size, Slice payload) {
         call.memory().requireShortRecord(size.elementBytesMax());
-        call.expectBytes(size.bytes());
-        if (!call.mustRun() && !call.control().isBelowCeiling(size.bytes())) {
+        call.expectBytes(size.estimatedBytes());
+        if (!call.mustRun() && !call.control().isBelowCeiling(size.estimatedBytes())) {
             throw CommandException.OUT_OF_MEMORY;
         }
-        call.memory().reserve(size.bytes() - payload.length()); // every write has room to store its arguments
+        call.memory().reserve(size.estimatedBytes() - payload.length()); // every write has room to store its arguments
         // Replicas and files may get each entry of a stream as one XADD, so it has the limit of that command.
         call.memory().reserveHeap((long) CommandMemory.ARGUMENT_BYTES * size.entryWordsMax());
     }
@@ -230,12 +230,12 @@ public final class DumpCommands implements Family {
         var value = KeyspaceRdbSink.forPayload(call.data());
         value.begin(key, expiresAt == 0 ? Strings.NO_EXPIRY : expiresAt);
         try (var reader = new RdbReader(payload.address(), payload.length() - RdbFile.PAYLOAD_FOOTER_BYTES)) {
-            reader.value(value);
+            reader.readValue(value);
         } catch (RdbException e) {
             call.keys().delete(key); // a part of the value may be too large to be copied to the journal
             throw new IllegalStateException("neither the memory nor the disk has room for the value any more", e);
         }
-        value.end();
+        value.endValue();
         if (isRelative) {
             journal(call, expiresAt);
         }

@@ -24,11 +24,11 @@ public final class FunctionPayload {
     public static byte[] write(List<byte[]> texts) {
         try (var writer = new RdbWriter()) {
             for (var text : texts) {
-                writer.byteOf(RdbOpcode.FUNCTION);
-                writer.plain(text);
+                writer.writeByte(RdbOpcode.FUNCTION);
+                writer.writePlainString(text);
             }
-            writer.littleEndian(RdbVersion.AUTO.number(), VERSION_BYTES);
-            writer.littleEndian(writer.checksum(), CHECKSUM_BYTES);
+            writer.writeLittleEndian(RdbVersion.AUTO.number(), VERSION_BYTES);
+            writer.writeLittleEndian(writer.checksum(), CHECKSUM_BYTES);
             return new Slice().point(writer.address(), writer.size()).toBytes(Integer.MAX_VALUE);
         }
     }
@@ -42,13 +42,13 @@ public final class FunctionPayload {
         try (var reader = new RdbReader(payload.address(), DumpCommands.verified(payload));
                 var text = new RdbString()) {
             while (!reader.isAtEnd()) {
-                if (reader.oneByte() != RdbOpcode.FUNCTION) {
+                if (reader.readByte() != RdbOpcode.FUNCTION) {
                     throw CommandException.error("given type is not a function");
                 }
-                if (reader.expandedStringBytes() > textBytesMax) {
+                if (reader.decompressedStringBytes() > textBytesMax) {
                     throw CommandException.TEXT_TOO_LONG;
                 }
-                visitor.accept(reader.string(text));
+                visitor.accept(reader.readString(text));
             }
         } catch (RdbException e) {
             throw CommandException.error("failed loading functions payload");

@@ -54,7 +54,7 @@ public final class PersistenceSection implements InfoSection {
         to.line("rdb_saves", saver.count());
         to.line("rdb_last_cow_size", 0);
         to.line("rdb_last_load_keys_expired", recovery.loader().progress().keysExpired());
-        to.line("rdb_last_load_keys_loaded", recovery.loader().progress().keys());
+        to.line("rdb_last_load_keys_loaded", recovery.loader().progress().keysLoaded());
         boolean isAppendOnly = recovery.file().isAppendOnly();
         to.line("aof_enabled", isAppendOnly);
         to.line("aof_rewrite_in_progress", rewriter.isRunning());
@@ -70,10 +70,10 @@ public final class PersistenceSection implements InfoSection {
         to.line("module_fork_last_cow_size", 0);
         to.line("aof_commands_loaded", recovery.loader().loadedCommands());
         if (writer != null && isAppendOnly) {
-            to.line("aof_current_size", writer.bytes());
-            to.line("aof_base_size", writer.baseBytes());
+            to.line("aof_current_size", writer.totalBytes());
+            to.line("aof_base_size", writer.baselineBytes());
             to.line("aof_pending_rewrite", 0);
-            to.line("aof_buffer_length", journal.file().lag());
+            to.line("aof_buffer_length", journal.file().lagBytes());
             to.line("aof_pending_bio_fsync", 0);
             to.line("aof_delayed_fsync", 0);
             to.line("aof_durable_offset", journal.file().durable());

@@ -28,7 +28,7 @@ final class RdbPositions {
 
     /// Called when the start has loaded all files, and has set the position of the journal.
     void noteStarted() {
-        generation = journal.file().generation();
+        generation = journal.file().resetGeneration();
     }
 
     /// The position in the file that the start has loaded. It is null if there is none, if it is from another node or
@@ -37,8 +37,8 @@ final class RdbPositions {
     SavedPosition own() {
         var found = loaded;
         return found != null
-                        && found.isOf(owner.get())
-                        && generation == journal.file().generation()
+                        && found.isWrittenBy(owner.get())
+                        && generation == journal.file().resetGeneration()
                 ? found
                 : null;
     }

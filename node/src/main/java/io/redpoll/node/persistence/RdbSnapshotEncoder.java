@@ -79,35 +79,36 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
                 purpose -> new Part(new PieceQueue(directory, purpose, ceiling), splitBytes), Part::size);
         this.version = version;
         this.keyspace = keyspace;
-        this.savesFrequency = policy.countsUses();
-        this.savesIdleTime = policy.ordersByUse();
+        this.savesFrequency = policy.tracksFrequency();
+        this.savesIdleTime = policy.tracksRecency();
         this.keys = new long[keyspace.databases()];
         this.volatileKeys = new long[keyspace.databases()];
         this.begun = new AtomicIntegerArray(keyspace.databases());
-        this.compressing = compresses ? new RdbWriter().beginsWith(BUFFER_BYTES).compresses(true) : null;
-        walked.writer.marks(compresses);
-        overwritten.forEach(part -> part.writer.marks(compresses));
+        this.compressing =
+                compresses ? new RdbWriter().withInitialBytes(BUFFER_BYTES).withCompression(true) : null;
+        walked.writer.withCompressibleRanges(compresses);
+        overwritten.forEach(part -> part.writer.withCompressibleRanges(compresses));
     }
 
     /// Bytes that are being collected.
     private final class Part implements SnapshotSink {
-        final RdbWriter writer = new RdbWriter().beginsWith(BUFFER_BYTES);
+        final RdbWriter writer = new RdbWriter().withInitialBytes(BUFFER_BYTES);
         private final PieceQueue full;
         private int database = NO_DATABASE;
 
         Part(PieceQueue full, int splitBytes) {
             this.full = full;
-            writer.splitsAt(splitBytes, full.stringBytesMax(), this::enqueue);
+            writer.withSplitting(splitBytes, full.stringBytesMax(), this::enqueue);
         }
 
         /// Appends the positions of the strings and their number to the bytes, because they could fill the heap.
         private void enqueue(RdbWriter.Piece piece) {
-            int capacity = piece.bytes.writerIndex() + (piece.strings.length + 1) * Integer.BYTES;
+            int capacity = piece.bytes.writerIndex() + (piece.compressibleRanges.length + 1) * Integer.BYTES;
             var bytes = GrowingBuffers.resize(piece.bytes, capacity);
-            for (int number : piece.strings) {
+            for (int number : piece.compressibleRanges) {
                 bytes.writeInt(number);
             }
-            full.add(bytes.writeInt(piece.strings.length));
+            full.add(bytes.writeInt(piece.compressibleRanges.length));
         }
 
         private RdbWriter.Piece dequeue() {
@@ -130,13 +131,13 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         @Override
         public void string(int keysDatabase, Slice key, Slice value, long expiresAtMs, int mark) {
             before(keysDatabase, expiresAtMs, mark);
-            writer.entry(key, value);
+            writer.writeEntry(key, value);
         }
 
         @Override
         public void elements(int keysDatabase, Slice key, ElementIterator value, long expiresAtMs, int mark) {
             before(keysDatabase, expiresAtMs, mark);
-            writer.entry(key, value);
+            writer.writeEntry(key, value);
         }
 
         private void before(int keysDatabase, long expiresAtMs, int mark) {
@@ -144,27 +145,27 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
                 select(keysDatabase);
             }
             if (expiresAtMs != Strings.NO_EXPIRY) {
-                writer.byteOf(RdbOpcode.EXPIRES_MS);
-                writer.littleEndian(expiresAtMs, 8);
+                writer.writeByte(RdbOpcode.EXPIRES_MS);
+                writer.writeLittleEndian(expiresAtMs, 8);
             }
             if (savesIdleTime) {
-                writer.byteOf(RdbOpcode.IDLE);
-                writer.length(keyspace.idleSeconds(mark));
+                writer.writeByte(RdbOpcode.IDLE);
+                writer.writeLength(keyspace.idleSeconds(mark));
             } else if (savesFrequency) {
-                writer.byteOf(RdbOpcode.FREQUENCY);
-                writer.byteOf(keyspace.frequency(mark));
+                writer.writeByte(RdbOpcode.FREQUENCY);
+                writer.writeByte(keyspace.frequency(mark));
             }
             records.incrementAndGet();
         }
 
         private void select(int number) {
-            writer.byteOf(RdbOpcode.SELECT_DATABASE);
-            writer.length(number);
+            writer.writeByte(RdbOpcode.SELECT_DATABASE);
+            writer.writeLength(number);
             database = number;
             if (begun.compareAndSet(number, 0, 1)) {
-                writer.byteOf(RdbOpcode.RESIZE_DATABASE);
-                writer.length(keys[number]);
-                writer.length(volatileKeys[number]);
+                writer.writeByte(RdbOpcode.RESIZE_DATABASE);
+                writer.writeLength(keys[number]);
+                writer.writeLength(volatileKeys[number]);
             }
         }
 
@@ -199,11 +200,11 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         }
         overwritten.forEach(part -> part.writer.writes(version, nowMs));
         var writer = walked.writer.writes(version, nowMs);
-        writer.header();
+        writer.writeHeader();
         if (base != null) {
-            writer.byteOf(RdbOpcode.AUX);
-            writer.plain(text(Rewrite.MARK));
-            writer.plain(text(base.mark()));
+            writer.writeByte(RdbOpcode.AUX);
+            writer.writePlainString(text(Rewrite.AUX_FIELD_NAME));
+            writer.writePlainString(text(base.auxFieldValue()));
         }
         aux("redis-ver", redisVersion);
         aux("redis-bits", "64");
@@ -211,19 +212,19 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         aux("used-mem", Long.toString(keyspace.usedMemory()));
         aux("aof-base", base != null ? "1" : "0");
         if (!position.isEmpty()) {
-            aux(SavedPosition.FIELD, position);
+            aux(SavedPosition.AUX_FIELD_NAME, position);
         }
         for (var library : libraries) {
-            writer.byteOf(RdbOpcode.FUNCTION);
-            writer.plain(library);
+            writer.writeByte(RdbOpcode.FUNCTION);
+            writer.writePlainString(library);
         }
     }
 
     private void aux(String name, String value) {
         var writer = walked.writer;
-        writer.byteOf(RdbOpcode.AUX);
-        writer.string(text(name));
-        writer.string(text(value));
+        writer.writeByte(RdbOpcode.AUX);
+        writer.writeString(text(name));
+        writer.writeString(text(value));
     }
 
     /// The text in UTF-8; valid until the next call.
@@ -253,7 +254,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
     @Override
     public void end() {
-        walked.writer.byteOf(RdbOpcode.END);
+        walked.writer.writeByte(RdbOpcode.END);
     }
 
     @Override
@@ -286,12 +287,12 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
             return null;
         }
         var bytes = piece.bytes;
-        if (compressing == null || piece.strings.length == 0) {
+        if (compressing == null || piece.compressibleRanges.length == 0) {
             return bytes;
         }
-        compressing.compressing(bytes.memoryAddress(), bytes.readableBytes(), piece.strings);
+        compressing.copyAndCompress(bytes.memoryAddress(), bytes.readableBytes(), piece.compressibleRanges);
         bytes.release();
-        return compressing.take();
+        return compressing.takeBuffer();
     }
 
     @Override
@@ -306,7 +307,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
     /// How many hashes were written without the times at which their fields expire.
     long hashesWithoutTimes() {
-        return walked.writer.hashesWithoutTimes() + overwritten.sum(part -> part.writer.hashesWithoutTimes());
+        return walked.writer.hashesWithDroppedTtls() + overwritten.sum(part -> part.writer.hashesWithDroppedTtls());
     }
 
     @Override

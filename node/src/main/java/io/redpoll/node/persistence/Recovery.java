@@ -98,8 +98,8 @@ public final class Recovery implements AutoCloseable {
     private @Nullable AofLoadResult loadAtStart(Replay.Compaction compaction) throws IOException {
         TemporaryFile.deleteAbandoned(disk, file.config().directory());
         var snapshot = snapshotConfig.get();
-        if (!file.config().appendOnly()) {
-            new OutdatedMark(file.config(), disk).setOrWarn(shardId.get());
+        if (!file.config().isAppendOnly()) {
+            new OutdatedMark(file.config(), disk).writeOrWarn(shardId.get());
             if (disk.exists(snapshot.path())) {
                 loader.loadRdb(snapshot, keyspace);
                 positions.continueJournal();
@@ -115,17 +115,17 @@ public final class Recovery implements AutoCloseable {
         try {
             loaded = loader.loadAppendOnlyFile(keyspace, compaction);
         } catch (IOException e) {
-            upgrade.undo();
+            upgrade.undoRdbCopy();
             throw e;
         }
-        if (loaded.outdated()
-                && !new OutdatedMark(file.config(), disk).shardId().equals(shardId.get())) {
+        if (loaded.isOutdated()
+                && !new OutdatedMark(file.config(), disk).readShardId().equals(shardId.get())) {
             LOG.warning("The append-only file is from before this node has joined its present master");
             loaded = loaded.withoutHistory();
         }
-        journal.resetTo(loaded.end(), loaded.epochs());
-        outdatedLogEnd = loaded.outdated() ? loaded.end() : -1;
-        if (loaded.commands() > 0) {
+        journal.resetTo(loaded.endPosition(), loaded.epochs());
+        outdatedLogEnd = loaded.isOutdated() ? loaded.endPosition() : -1;
+        if (loaded.commandCount() > 0) {
             positions.noteLoaded(null); // the data is no longer that of the base
         }
         file.continueWriting(file.config(), loaded);

@@ -124,7 +124,7 @@ public final class Rewriter implements AutoCloseable {
             LOG.log(
                     Level.INFO,
                     "Starting automatic rewriting of AOF: {0} bytes, {1} when it was last rewritten",
-                    new Object[] {Long.toString(writer.bytes()), Long.toString(writer.baseBytes())});
+                    new Object[] {Long.toString(writer.totalBytes()), Long.toString(writer.baselineBytes())});
             request();
         }
     }
@@ -184,7 +184,7 @@ public final class Rewriter implements AutoCloseable {
         complete(() -> {
             var writer = recovery.writerForRewrite();
             var begun = new Rewrite[1];
-            boolean asRdb = snapshotConfig.get().beginsAppendOnlyFile();
+            boolean asRdb = snapshotConfig.get().usesRdbPreamble();
             var content = asRdb ? newRdb() : recovery.newRespEncoder();
             var snapshot = snapshots.begin(content, () -> {
                 begun[0] = writer.begin(asRdb);
@@ -235,7 +235,7 @@ public final class Rewriter implements AutoCloseable {
     /// Begins a rewrite of the append-only file at the moment when a full resynchronization replaces the data.
     /// The caller holds all slot locks, and calls [#completeAfterReplacement(Rewrite)] afterwards.
     public Rewrite beginAtReplacement(AofWriter writer) {
-        return writer.begin(snapshotConfig.get().beginsAppendOnlyFile());
+        return writer.begin(snapshotConfig.get().usesRdbPreamble());
     }
 
     private RdbSnapshotEncoder newRdb() {
@@ -272,9 +272,10 @@ public final class Rewriter implements AutoCloseable {
             snapshot.cancel();
         }
         var sum =
-                new RdbFileWriter.Checksum(begun.isRdb() && snapshotConfig.get().checksums());
+                new RdbFileWriter.Checksum(begun.isRdb() && snapshotConfig.get().usesChecksums());
         try {
-            boolean isComplete = snapshots.write(snapshot, content, piece -> sum.write(piece, begun.base()), true);
+            boolean isComplete =
+                    snapshots.write(snapshot, content, piece -> sum.write(piece, begun.baseChannel()), true);
             if (!isComplete) {
                 var reason = cancelled ? "something else needs the disk" : "the keyspace was emptied meanwhile";
                 if (!recovery.file().isFileComplete()) {
@@ -283,14 +284,14 @@ public final class Rewriter implements AutoCloseable {
                 throw new IllegalStateException(reason);
             }
             if (begun.isRdb()) {
-                sum.end(begun.base());
+                sum.writeChecksum(begun.baseChannel());
             }
             begun.commit();
             LOG.info(String.format(
                     Locale.ROOT,
                     "Append-only file rewritten: %,d keys as of position %d, in %.3f seconds",
                     content.records(),
-                    begun.offset(),
+                    begun.journalPosition(),
                     (time.nowNs() - beganNs) / 1e9));
         } catch (IOException | RuntimeException | Error e) {
             begun.abort();

@@ -162,7 +162,7 @@ public final class Saver implements AutoCloseable {
             begin(() -> {}); // as in Redis: after a crash, the old data would be back
             return;
         }
-        for (var point : config.get().points()) {
+        for (var point : config.get().savePoints()) {
             if (changes >= point.changes()
                     && changes > 0
                     && nowNs - lastSavedNs > TimeUnit.SECONDS.toNanos(point.seconds())) {
@@ -343,12 +343,12 @@ public final class Saver implements AutoCloseable {
         var now = config.get();
         var temporary = TemporaryFile.in(now.directory(), "", "rdb");
         var countersAtStart = new Saved[1];
-        var version = now.version();
+        var version = now.rdbVersion();
         try (var rdb = newEncoder(now, version);
-                var file = new RdbFileWriter(disk, temporary, now.path(), now.checksums())) {
+                var file = new RdbFileWriter(disk, temporary, now.path(), now.usesChecksums())) {
             var snapshot = snapshots.begin(rdb, () -> {
                 var saved = position.get()
-                        .map(exact -> version.fieldTimes() == FieldTimes.NONE ? exact.asLossy() : exact)
+                        .map(exact -> version.fieldExpiryFormat() == FieldTimes.NONE ? exact.asLossy() : exact)
                         .map(SavedPosition::text)
                         .orElse("");
                 rdb.begin(redisVersion, clock.nowMs(), null, saved, libraries.get());
@@ -397,7 +397,7 @@ public final class Saver implements AutoCloseable {
     public @Nullable Path replaceCopy(String prefix, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
         var now = config.get();
-        try (var space = disk.space(now.directory())) {
+        try (var space = disk.openReservedSpace(now.directory())) {
             if (space.freeBytes() < COPIES_IN_FREE_SPACE * keyspace.usedMemory()) {
                 throw new IOException("the disk has too little room");
             }
@@ -414,9 +414,9 @@ public final class Saver implements AutoCloseable {
         }
         var now = config.get();
         var path = now.directory().resolve(prefix + suffix);
-        try (var rdb = newEncoder(now, now.version());
+        try (var rdb = newEncoder(now, now.rdbVersion());
                 var file = new RdbFileWriter(
-                        disk, TemporaryFile.in(now.directory(), prefix, "rdb"), path, now.checksums())) {
+                        disk, TemporaryFile.in(now.directory(), prefix, "rdb"), path, now.usesChecksums())) {
             var snapshot =
                     snapshots.begin(rdb, () -> rdb.begin(redisVersion, clock.nowMs(), null, "", libraries.get()));
             SnapshotFileWriter.Pieces pieces = piece -> {
@@ -453,7 +453,7 @@ public final class Saver implements AutoCloseable {
 
     /// The version of the format for other servers (`rdb-version`).
     public RdbVersion version() {
-        return config.get().version();
+        return config.get().rdbVersion();
     }
 
     /// Writes a snapshot for a replica into an unlinked file, which disappears when it is closed. Waits until no other
@@ -514,7 +514,7 @@ public final class Saver implements AutoCloseable {
         var file = FileChannel.open(path, UNNAMED, PosixFilePermissions.asFileAttribute(PrivateFiles.OWNER_ONLY));
         boolean isComplete = false;
         try (var rdb = newEncoder(now, contents.version())) {
-            var sum = new RdbFileWriter.Checksum(now.checksums());
+            var sum = new RdbFileWriter.Checksum(now.usesChecksums());
             var snapshot = snapshots.begin(contents.keys() ? rdb : DISCARDING_SINK, () -> {
                 rdb.begin(redisVersion, clock.nowMs(), null, "", contents.libraries() ? libraries.get() : List.of());
                 onSnapshotStart.run();
@@ -528,7 +528,7 @@ public final class Saver implements AutoCloseable {
             };
             isComplete = snapshots.write(snapshot, rdb, pieces, true);
             if (isComplete) {
-                sum.end(file);
+                sum.writeChecksum(file);
                 warnOfLostTimes(rdb);
             }
         } finally {
@@ -565,7 +565,7 @@ public final class Saver implements AutoCloseable {
 
     private void updateWriteRestriction(boolean failed) {
         var now = config.get();
-        if (failed && now.stopsWritesOnError() && !now.points().isEmpty()) {
+        if (failed && now.stopsWritesOnError() && !now.savePoints().isEmpty()) {
             state.restrict(ServingState.SAVE_FAILED);
         } else {
             state.lift(ServingState.SAVE_FAILED);
@@ -574,7 +574,7 @@ public final class Saver implements AutoCloseable {
 
     /// Whether `save` is configured, so that snapshots are made automatically, and when the process ends.
     public boolean savesAutomatically() {
-        return !config.get().points().isEmpty() && !isSuspended.getAsBoolean();
+        return !config.get().savePoints().isEmpty() && !isSuspended.getAsBoolean();
     }
 
     /// Whether a save is in progress in the background.

@@ -40,7 +40,7 @@ public final class SnapshotStarter {
     ///     used then
     boolean write(Snapshot snapshot, SnapshotEncoder content, SnapshotFileWriter.Pieces file, boolean isThrottled)
             throws IOException {
-        return new SnapshotFileWriter(snapshot, content, file, isThrottled, disk::snapshotPending).run();
+        return new SnapshotFileWriter(snapshot, content, file, isThrottled, disk::setPendingSnapshotBytes).run();
     }
 
     /// Acquires the permit for a snapshot: waits until no other is in progress, and then keeps others from

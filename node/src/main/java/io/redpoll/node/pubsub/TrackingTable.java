@@ -129,7 +129,7 @@ final class TrackingTable {
     }
 
     private long moveIfEvacuated(long block, long bytes, Evacuation evacuation) {
-        if (!evacuation.concerns(block)) {
+        if (!evacuation.shouldMove(block)) {
             return block;
         }
         long moved = allocate(bytes);
@@ -166,7 +166,7 @@ final class TrackingTable {
         synchronized (memoryLock) {
             var stock = memory;
             if (stock == null) {
-                stock = slab.cache();
+                stock = slab.openCache();
                 memory = stock;
             }
             return stock.allocate(bytes);

@@ -6,10 +6,10 @@ import io.redpoll.platform.bytes.Memory;
 /// bytes at a time, with a table for each of them.
 public final class Crc64 {
     private static final long POLYNOMIAL = 0x95ac9329ac4bc9b5L;
-    private static final int AT_ONCE = 8;
+    private static final int BYTES_PER_STEP = 8;
 
     /// For each position and byte value: how a byte that is this many positions before the end changes the checksum.
-    private static final long[][] TABLES = new long[AT_ONCE][256];
+    private static final long[][] TABLES = new long[BYTES_PER_STEP][256];
 
     static {
         for (int i = 0; i < 256; i++) {
@@ -19,7 +19,7 @@ public final class Crc64 {
             }
             TABLES[0][i] = rest;
         }
-        for (int place = 1; place < AT_ONCE; place++) {
+        for (int place = 1; place < BYTES_PER_STEP; place++) {
             for (int i = 0; i < 256; i++) {
                 long before = TABLES[place - 1][i];
                 TABLES[place][i] = TABLES[0][(int) before & 0xff] ^ (before >>> 8);
@@ -34,7 +34,7 @@ public final class Crc64 {
         long rest = crc;
         long at = address;
         long end = address + length;
-        for (; at + AT_ONCE <= end; at += AT_ONCE) {
+        for (; at + BYTES_PER_STEP <= end; at += BYTES_PER_STEP) {
             long mixed = rest ^ Memory.getLong(at);
             rest = TABLES[7][(int) mixed & 0xff]
                     ^ TABLES[6][(int) (mixed >>> 8) & 0xff]

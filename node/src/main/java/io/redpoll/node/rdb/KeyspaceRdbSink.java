@@ -23,7 +23,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     private final boolean keepsChunks;
     private Slice key = new Slice();
     private long expiresAtMs = Strings.NO_EXPIRY;
-    private int claimed = Type.NONE;
+    private int currentType = Type.NONE;
 
     // Whether the RDB data of the current stream says how many entries each group has read.
     private boolean streamHasEntriesRead;
@@ -31,7 +31,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     private @Nullable StreamConsumer consumer;
 
     /// The names of a stream's chunk whose first entry comes next.
-    private @Nullable SharedNames shared;
+    private @Nullable SharedNames chunkFieldNames;
 
     private KeyspaceRdbSink(Access access, boolean keepsChunks) {
         this.access = access;
@@ -55,12 +55,12 @@ public final class KeyspaceRdbSink implements RdbSink {
         access.requireLoadRoom(newKey.length());
         key = newKey;
         expiresAtMs = newExpiryMs;
-        claimed = Type.NONE;
+        currentType = Type.NONE;
     }
 
     /// Called after the last element.
-    public void end() {
-        switch (claimed) {
+    public void endValue() {
+        switch (currentType) {
             case Type.HASH -> access.hashes().changed(Event.RESTORE);
             case Type.LIST -> access.lists().changed(Event.RESTORE);
             case Type.SET -> access.sets().changed(Event.RESTORE);
@@ -69,14 +69,14 @@ public final class KeyspaceRdbSink implements RdbSink {
             case Type.NONE -> {}
             default -> access.moduleValues().changed(key, Event.RESTORE);
         }
-        if (expiresAtMs != Strings.NO_EXPIRY && claimed != Type.NONE) {
+        if (expiresAtMs != Strings.NO_EXPIRY && currentType != Type.NONE) {
             access.keys().expireSilently(key, expiresAtMs);
         }
     }
 
     /// Whether this is the first element of the value.
-    private boolean isFirst(int type) {
-        if (claimed == type) {
+    private boolean beginIfFirstElement(int type) {
+        if (currentType == type) {
             return false;
         }
         replaceOldValue(type);
@@ -84,20 +84,20 @@ public final class KeyspaceRdbSink implements RdbSink {
     }
 
     private void replaceOldValue(int type) {
-        claimed = type;
+        currentType = type;
         access.keys().makeRoom(key);
     }
 
     @Override
-    public void string(Slice value) {
+    public void onString(Slice value) {
         access.requireLoadRoom(value.length());
         access.strings().set(key, value, expiresAtMs, Event.RESTORE);
     }
 
     @Override
-    public void field(Slice field, Slice value, long fieldExpiresAtMs) {
+    public void onField(Slice field, Slice value, long fieldExpiresAtMs) {
         access.requireLoadRoom((long) field.length() + value.length());
-        if (isFirst(Type.HASH)) {
+        if (beginIfFirstElement(Type.HASH)) {
             access.hashes().claim(key);
         }
         access.hashes().put(field, value);
@@ -107,27 +107,27 @@ public final class KeyspaceRdbSink implements RdbSink {
     }
 
     @Override
-    public void member(Slice member) {
+    public void onSetMember(Slice member) {
         access.requireLoadRoom(member.length());
-        if (isFirst(Type.SET)) {
+        if (beginIfFirstElement(Type.SET)) {
             access.sets().claim(key);
         }
         access.sets().add(member);
     }
 
     @Override
-    public void element(Slice element) {
+    public void onListElement(Slice element) {
         access.requireLoadRoom(element.length());
-        if (isFirst(Type.LIST)) {
+        if (beginIfFirstElement(Type.LIST)) {
             access.lists().claim(key);
         }
         access.lists().push(false, element);
     }
 
     @Override
-    public void scored(Slice member, double score) {
+    public void onSortedSetMember(Slice member, double score) {
         access.requireLoadRoom(member.length());
-        if (isFirst(Type.SORTED_SET)) {
+        if (beginIfFirstElement(Type.SORTED_SET)) {
             access.sortedSets().claim(key);
         }
         access.sortedSets().load(member, score);
@@ -135,20 +135,20 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void module(RdbModuleValue value) throws RdbException {
-        access.requireLoadRoom(value.bytes());
+        access.requireLoadRoom(value.memoryBytes());
         var values = access.moduleValues();
         long root = value.load(values.cache());
-        replaceOldValue(value.type().code());
+        replaceOldValue(value.type().typeCode());
         values.create(key, value.type(), root);
     }
 
     @Override
-    public void chunk(SharedNames fieldNames) {
-        shared = fieldNames;
+    public void onStreamChunk(SharedNames fieldNames) {
+        chunkFieldNames = fieldNames;
     }
 
     @Override
-    public void entry(StreamId id, IntFunction<Slice> words, int pairs) {
+    public void onStreamEntry(StreamId id, IntFunction<Slice> words, int pairs) {
         // The append-only file may get the entry as one XADD, whose arguments must fit into the heap at the next start.
         if (2L * pairs + XADD_WORDS > RespLimits.MASTER.argumentsMax()) {
             access.refuseIfReplicating();
@@ -160,53 +160,53 @@ public final class KeyspaceRdbSink implements RdbSink {
         access.requireLoadRoom(bytes);
         createStream();
         if (keepsChunks) {
-            access.streams().load(id, words, pairs, shared);
+            access.streams().load(id, words, pairs, chunkFieldNames);
         } else {
             access.streams().append(id, words, 0, pairs);
         }
-        shared = null;
+        chunkFieldNames = null;
     }
 
     private void createStream() {
-        if (isFirst(Type.STREAM)) {
+        if (beginIfFirstElement(Type.STREAM)) {
             access.streams().claim(key);
             access.streams().create();
         }
     }
 
     @Override
-    public void stream(StreamId last, StreamId deleted, long added, boolean hasEntriesRead) {
+    public void onStreamMetadata(StreamId last, StreamId deleted, long added, boolean hasEntriesRead) {
         createStream(); // if the stream has no entries
         access.streams().set(last, added, deleted);
         streamHasEntriesRead = hasEntriesRead;
     }
 
     @Override
-    public void producers(int seconds, int idsMax, long added, long duplicates) {
+    public void onProducerSettings(int seconds, int idsMax, long added, long duplicates) {
         var ids = access.streams().producerIds();
         ids.configure(seconds, idsMax);
         ids.count(added, duplicates);
     }
 
     @Override
-    public void producer(Slice name) {
+    public void onProducer(Slice name) {
         access.requireLoadRoom(name.length());
         access.streams().producerIds().open(name);
     }
 
     @Override
-    public void producerId(Slice id, StreamId entry) {
+    public void onProducerId(Slice id, StreamId entry) {
         access.requireLoadRoom(id.length());
         access.streams().producerIds().add(id, entry);
     }
 
     @Override
-    public void endProducer() {
+    public void onProducerEnd() {
         access.streams().producerIds().close();
     }
 
     @Override
-    public void group(Slice name, StreamId delivered, long read) {
+    public void onConsumerGroup(Slice name, StreamId delivered, long read) {
         access.requireLoadRoom(name.length());
         var stream = access.streams();
         stream.groups()
@@ -218,14 +218,14 @@ public final class KeyspaceRdbSink implements RdbSink {
     }
 
     @Override
-    public void consumer(Slice name, long seenMs, long activeMs) {
+    public void onConsumer(Slice name, long seenMs, long activeMs) {
         access.requireLoadRoom(name.length());
         consumer = access.streams().groups().createConsumer(Objects.requireNonNull(group), name, seenMs);
         consumer.active(activeMs);
     }
 
     @Override
-    public void pending(StreamId id, long deliveredMs, long deliveries) {
+    public void onPendingEntry(StreamId id, long deliveredMs, long deliveries) {
         access.requireLoadRoom(0);
         access.streams()
                 .groups()

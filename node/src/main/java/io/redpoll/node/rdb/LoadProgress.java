@@ -10,8 +10,8 @@ public final class LoadProgress {
     private final long beganMs;
     private final long beganNs = System.nanoTime();
     private final long totalBytes;
-    private volatile long bytes;
-    private volatile long keys;
+    private volatile long loadedBytes;
+    private volatile long keysLoaded;
     private volatile long keysExpired;
 
     public LoadProgress(long beganMs, long totalBytes) {
@@ -23,14 +23,14 @@ public final class LoadProgress {
         return NONE;
     }
 
-    void reached(long bytesNow, long keysNow, long keysExpiredNow) {
-        keys = keysNow;
+    void update(long bytesNow, long keysNow, long keysExpiredNow) {
+        keysLoaded = keysNow;
         keysExpired = keysExpiredNow;
-        bytes = bytesNow;
+        loadedBytes = bytesNow;
     }
 
-    public long keys() {
-        return keys;
+    public long keysLoaded() {
+        return keysLoaded;
     }
 
     /// Number of keys that were left out because they had expired.
@@ -40,13 +40,13 @@ public final class LoadProgress {
 
     /// 0 to 100.
     public double percent() {
-        return totalBytes == 0 ? 0 : 100.0 * bytes / totalBytes;
+        return totalBytes == 0 ? 0 : 100.0 * loadedBytes / totalBytes;
     }
 
     /// The fields of INFO during loading (server.c, genRedisInfoString).
     public void write(InfoLines to) {
         long elapsedMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
-        long done = bytes;
+        long done = loadedBytes;
         long etaSeconds = done == 0 ? 1 : Math.max(0, (totalBytes - done) * elapsedMs / done / 1000);
         to.line("loading_start_time", beganMs / 1000);
         to.line("loading_total_bytes", totalBytes);

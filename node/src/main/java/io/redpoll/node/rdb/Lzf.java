@@ -20,26 +20,27 @@ public final class Lzf {
     private static final int LONG_MATCH = 7;
     private static final int HASH_FACTOR = 0x9e3779b1;
 
-    /// The position of the last occurrence of three bytes, plus [#base]. Lower values belong to earlier inputs.
-    private final int[] seen = new int[1 << TABLE_BITS];
+    /// The position of the last occurrence of three bytes, plus [#positionBase]. Lower values belong to earlier
+    /// inputs.
+    private final int[] lastPositions = new int[1 << TABLE_BITS];
 
-    private int base = 1;
+    private int positionBase = 1;
 
     /// Compresses bytes.
     ///
-    /// @param room number of bytes available at `to`
+    /// @param capacityBytes number of bytes available at `to`
     /// @return the compressed size; 0 if there was no room
-    public int compress(long from, int length, long to, int room) {
-        if (base > Integer.MAX_VALUE - length) {
-            Arrays.fill(seen, 0);
-            base = 1;
+    public int compress(long from, int length, long to, int capacityBytes) {
+        if (positionBase > Integer.MAX_VALUE - length) {
+            Arrays.fill(lastPositions, 0);
+            positionBase = 1;
         }
         long out = to;
-        long end = to + room;
+        long end = to + capacityBytes;
         int literals = 0;
         int at = 0;
         while (at < length) {
-            int match = at + MATCH_MIN <= length ? find(from, at) : -1;
+            int match = at + MATCH_MIN <= length ? findMatch(from, at) : -1;
             if (match < 0) {
                 literals++;
                 at++;
@@ -58,20 +59,20 @@ public final class Lzf {
                 break;
             }
         }
-        base += length;
+        positionBase += length;
         return out < 0 ? 0 : (int) (out - to);
     }
 
     /// An earlier position at which the three bytes at `at` also occur; -1 if none is known. Also records `at`.
-    private int find(long from, int at) {
-        int three = three(from + at);
+    private int findMatch(long from, int at) {
+        int three = readThreeBytes(from + at);
         int cell = (three * HASH_FACTOR) >>> (32 - TABLE_BITS);
-        int place = seen[cell] - base;
-        seen[cell] = at + base;
-        return place >= 0 && at - place <= DISTANCE_MAX && three(from + place) == three ? place : -1;
+        int place = lastPositions[cell] - positionBase;
+        lastPositions[cell] = at + positionBase;
+        return place >= 0 && at - place <= DISTANCE_MAX && readThreeBytes(from + place) == three ? place : -1;
     }
 
-    private static int three(long address) {
+    private static int readThreeBytes(long address) {
         return (Memory.getShort(address) & 0xffff) | (Memory.getByte(address + 2) << 16);
     }
 
@@ -109,9 +110,9 @@ public final class Lzf {
     }
 
     /// The size after decompression, as far as the input is valid.
-    static long expandedLength(long from, long packed) {
+    static long decompressedLength(long from, long compressedBytes) {
         long at = from;
-        long end = from + packed;
+        long end = from + compressedBytes;
         long length = 0;
         while (at < end) {
             int control = Memory.getByte(at++) & 0xff;
@@ -134,9 +135,9 @@ public final class Lzf {
     ///
     /// @param length the expected size, for which there is room at `to`
     /// @return whether the result has this size
-    static boolean expand(long from, long packed, long to, long length) {
+    static boolean decompress(long from, long compressedBytes, long to, long length) {
         long at = from;
-        long end = from + packed;
+        long end = from + compressedBytes;
         long out = to;
         long outEnd = to + length;
         while (at < end) {

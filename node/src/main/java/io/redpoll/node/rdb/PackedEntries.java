@@ -21,70 +21,70 @@ final class PackedEntries {
     private static final int ZIPLIST_HEADER_BYTES = 10;
 
     private Format format = Format.LISTPACK;
-    private long start;
-    private long end;
-    private int count;
+    private long startAddress;
+    private long endAddress;
+    private int declaredCount;
 
-    private long at;
-    private int read;
+    private long nextAddress;
+    private int entriesRead;
 
     /// Begins before the first entry of a block.
     ///
     /// @throws RdbException if the block's header is wrong
     PackedEntries open(Format newFormat, Slice block) throws RdbException {
         format = newFormat;
-        at = block.address();
-        end = at + block.length();
-        count = COUNT_UNKNOWN;
+        nextAddress = block.address();
+        endAddress = nextAddress + block.length();
+        declaredCount = COUNT_UNKNOWN;
         if (format == Format.ZIPMAP) {
-            pass(1);
+            consumeBytes(1);
         } else {
-            long header = pass(format == Format.LISTPACK ? LISTPACK_HEADER_BYTES : ZIPLIST_HEADER_BYTES);
+            long header = consumeBytes(format == Format.LISTPACK ? LISTPACK_HEADER_BYTES : ZIPLIST_HEADER_BYTES);
             if (Memory.getInt(header) != block.length()) {
-                throw damaged();
+                throw damagedError();
             }
             if (format == Format.LISTPACK) {
-                count = Memory.getShort(header + 4) & 0xffff;
+                declaredCount = Memory.getShort(header + 4) & 0xffff;
             }
         }
-        start = at;
-        read = 0;
+        startAddress = nextAddress;
+        entriesRead = 0;
         return this;
     }
 
     /// Starts at the current position of another iterator, in the same block.
     PackedEntries open(PackedEntries other) {
         format = other.format;
-        start = other.at;
-        end = other.end;
-        count = COUNT_UNKNOWN;
+        startAddress = other.nextAddress;
+        endAddress = other.endAddress;
+        declaredCount = COUNT_UNKNOWN;
         restart();
         return this;
     }
 
     /// Returns to the position at which this iterator was opened.
     void restart() {
-        at = start;
-        read = 0;
+        nextAddress = startAddress;
+        entriesRead = 0;
     }
 
     /// How many entries were read since this iterator was opened.
-    int read() {
-        return read;
+    int entriesRead() {
+        return entriesRead;
     }
 
     /// Whether there is another entry.
     ///
     /// @throws RdbException if there is none, and the block does not end here
     boolean hasNext() throws RdbException {
-        if (at == end) {
-            throw damaged();
+        if (nextAddress == endAddress) {
+            throw damagedError();
         }
-        if ((Memory.getByte(at) & 0xff) != END) {
+        if ((Memory.getByte(nextAddress) & 0xff) != END) {
             return true;
         }
-        if (at + 1 != end || (count != COUNT_UNKNOWN && count != read)) {
-            throw damaged();
+        if (nextAddress + 1 != endAddress || (declaredCount != COUNT_UNKNOWN && declaredCount != entriesRead)) {
+            throw damagedError();
         }
         return false;
     }
@@ -95,13 +95,13 @@ final class PackedEntries {
     /// @throws RdbException if there is no next entry, or it is damaged
     Slice next(RdbString into) throws RdbException {
         if (!hasNext()) {
-            throw damaged();
+            throw damagedError();
         }
-        read++;
+        entriesRead++;
         return switch (format) {
-            case LISTPACK -> listpackEntry(into);
-            case ZIPLIST -> ziplistEntry(into);
-            case ZIPMAP -> zipmapEntry(into);
+            case LISTPACK -> readListpackEntry(into);
+            case ZIPLIST -> readZiplistEntry(into);
+            case ZIPMAP -> readZipmapEntry(into);
         };
     }
 
@@ -109,64 +109,64 @@ final class PackedEntries {
     long nextNumber(RdbString into) throws RdbException {
         var text = next(into);
         if (!text.isLong()) {
-            throw damaged();
+            throw damagedError();
         }
         return text.toLong();
     }
 
-    private Slice listpackEntry(RdbString into) throws RdbException {
-        long entry = at;
-        int encoding = oneByte();
-        var value = listpackEntry(into, encoding);
-        pass(BackLength.bytes(at - entry));
+    private Slice readListpackEntry(RdbString into) throws RdbException {
+        long entry = nextAddress;
+        int encoding = readByte();
+        var value = readListpackValue(into, encoding);
+        consumeBytes(BackLength.bytes(nextAddress - entry));
         return value;
     }
 
-    private Slice listpackEntry(RdbString into, int encoding) throws RdbException {
+    private Slice readListpackValue(RdbString into, int encoding) throws RdbException {
         if (encoding < 0x80) {
             return into.of(encoding);
         }
         if (encoding < 0xc0) {
-            return string(into, encoding & 63);
+            return readString(into, encoding & 63);
         }
         if (encoding < 0xe0) {
-            return into.of(((encoding << 27) >> 19) | oneByte());
+            return into.of(((encoding << 27) >> 19) | readByte());
         }
         if (encoding < 0xf0) {
-            return string(into, ((encoding & 15) << 8) | oneByte());
+            return readString(into, ((encoding & 15) << 8) | readByte());
         }
         return switch (encoding) {
-            case 0xf0 -> string(into, Memory.getInt(pass(4)));
-            case 0xf1 -> into.of(Memory.getShort(pass(2)));
-            case 0xf2 -> into.of(threeBytes());
-            case 0xf3 -> into.of(Memory.getInt(pass(4)));
-            case 0xf4 -> into.of(Memory.getLong(pass(8)));
-            default -> throw damaged();
+            case 0xf0 -> readString(into, Memory.getInt(consumeBytes(4)));
+            case 0xf1 -> into.of(Memory.getShort(consumeBytes(2)));
+            case 0xf2 -> into.of(readInt24());
+            case 0xf3 -> into.of(Memory.getInt(consumeBytes(4)));
+            case 0xf4 -> into.of(Memory.getLong(consumeBytes(8)));
+            default -> throw damagedError();
         };
     }
 
-    private Slice ziplistEntry(RdbString into) throws RdbException {
-        boolean isLong = oneByte() == 254; // the length of the previous entry
+    private Slice readZiplistEntry(RdbString into) throws RdbException {
+        boolean isLong = readByte() == 254; // the length of the previous entry
         if (isLong) {
-            pass(4);
+            consumeBytes(4);
         }
-        int encoding = oneByte();
+        int encoding = readByte();
         if (encoding < 0x40) {
-            return string(into, encoding);
+            return readString(into, encoding);
         }
         if (encoding < 0x80) {
-            return string(into, ((encoding & 63) << 8) | oneByte());
+            return readString(into, ((encoding & 63) << 8) | readByte());
         }
         return switch (encoding) {
-            case 0x80 -> string(into, Integer.reverseBytes(Memory.getInt(pass(4))));
-            case 0xc0 -> into.of(Memory.getShort(pass(2)));
-            case 0xd0 -> into.of(Memory.getInt(pass(4)));
-            case 0xe0 -> into.of(Memory.getLong(pass(8)));
-            case 0xf0 -> into.of(threeBytes());
-            case 0xfe -> into.of(Memory.getByte(pass(1)));
+            case 0x80 -> readString(into, Integer.reverseBytes(Memory.getInt(consumeBytes(4))));
+            case 0xc0 -> into.of(Memory.getShort(consumeBytes(2)));
+            case 0xd0 -> into.of(Memory.getInt(consumeBytes(4)));
+            case 0xe0 -> into.of(Memory.getLong(consumeBytes(8)));
+            case 0xf0 -> into.of(readInt24());
+            case 0xfe -> into.of(Memory.getByte(consumeBytes(1)));
             default -> {
                 if (encoding < 0xf1 || encoding > 0xfd) {
-                    throw damaged();
+                    throw damagedError();
                 }
                 yield into.of(encoding - 0xf1);
             }
@@ -176,40 +176,40 @@ final class PackedEntries {
     /// Reads an entry of a zipmap, in which names and values alternate. Each is preceded by its length: one byte,
     /// or the byte 254 followed by four bytes. A value's length is followed by the number of unused bytes after the
     /// value.
-    private Slice zipmapEntry(RdbString into) throws RdbException {
-        int lead = oneByte();
-        int length = lead == 254 ? Memory.getInt(pass(4)) : lead;
-        boolean isValue = read % 2 == 0;
-        int unused = isValue ? oneByte() : 0;
-        var value = string(into, length);
-        pass(unused);
+    private Slice readZipmapEntry(RdbString into) throws RdbException {
+        int lead = readByte();
+        int length = lead == 254 ? Memory.getInt(consumeBytes(4)) : lead;
+        boolean isValue = entriesRead % 2 == 0;
+        int unused = isValue ? readByte() : 0;
+        var value = readString(into, length);
+        consumeBytes(unused);
         return value;
     }
 
-    private Slice string(RdbString into, int length) throws RdbException {
-        return into.of(pass(length), length);
+    private Slice readString(RdbString into, int length) throws RdbException {
+        return into.of(consumeBytes(length), length);
     }
 
-    private int threeBytes() throws RdbException {
-        long bytes = pass(3);
+    private int readInt24() throws RdbException {
+        long bytes = consumeBytes(3);
         return (Memory.getByte(bytes + 2) << 16) | (Memory.getShort(bytes) & 0xffff);
     }
 
-    private int oneByte() throws RdbException {
-        return Memory.getByte(pass(1)) & 0xff;
+    private int readByte() throws RdbException {
+        return Memory.getByte(consumeBytes(1)) & 0xff;
     }
 
     /// Skips the next `length` bytes, after checking that they exist.
-    private long pass(long length) throws RdbException {
-        if (length < 0 || length > end - at) {
-            throw damaged();
+    private long consumeBytes(long length) throws RdbException {
+        if (length < 0 || length > endAddress - nextAddress) {
+            throw damagedError();
         }
-        long here = at;
-        at += length;
+        long here = nextAddress;
+        nextAddress += length;
         return here;
     }
 
-    private static RdbException damaged() {
+    private static RdbException damagedError() {
         return new RdbException("a packed block is damaged");
     }
 }

@@ -16,7 +16,7 @@ import io.redpoll.platform.bytes.Memory;
 final class PendingTable implements AutoCloseable {
     private static final int RUN_ENTRIES = 16;
     private static final int ROW_BYTES = 16;
-    private static final int TAKEN = 8;
+    private static final int ASSIGNED_BITS_OFFSET = 8;
 
     /// An id, the time of its delivery, and a count of one byte.
     private static final int ENTRY_BYTES_MIN = 25;
@@ -24,33 +24,35 @@ final class PendingTable implements AutoCloseable {
     /// The size of the table is an `int`.
     private static final long ENTRIES_MAX = Integer.MAX_VALUE / ROW_BYTES * (long) RUN_ENTRIES;
 
-    private final RdbReader from;
-    private final RdbString memory = new RdbString();
-    private long table;
-    private long count;
-    private long takenCount;
+    private final RdbReader reader;
+    private final RdbString tableBuffer = new RdbString();
+    private long tableAddress;
+    private long entryCount;
+    private long assignedCount;
 
     // The entry that was read last.
     private long deliveredMs;
     private long deliveries;
 
-    PendingTable(RdbReader from) {
-        this.from = from;
+    PendingTable(RdbReader reader) {
+        this.reader = reader;
     }
 
     /// Reads the list of a group; returns false if it is too long or not in order.
     boolean readList() throws RdbException {
-        count = from.count();
-        takenCount = 0;
-        if (count > Math.min(from.left() / ENTRY_BYTES_MIN, ENTRIES_MAX)) {
+        entryCount = reader.readCount();
+        assignedCount = 0;
+        if (entryCount > Math.min(reader.remainingBytes() / ENTRY_BYTES_MIN, ENTRIES_MAX)) {
             return false;
         }
-        table = memory.room((int) Math.ceilDiv(count, RUN_ENTRIES) * ROW_BYTES).address();
+        tableAddress = tableBuffer
+                .reserve((int) Math.ceilDiv(entryCount, RUN_ENTRIES) * ROW_BYTES)
+                .address();
         var last = StreamId.MIN;
-        for (long i = 0; i < count; i++) {
+        for (long i = 0; i < entryCount; i++) {
             if (i % RUN_ENTRIES == 0) {
-                Memory.putLong(row(i / RUN_ENTRIES), from.position());
-                Memory.putLong(row(i / RUN_ENTRIES) + TAKEN, 0);
+                Memory.putLong(rowAddress(i / RUN_ENTRIES), reader.position());
+                Memory.putLong(rowAddress(i / RUN_ENTRIES) + ASSIGNED_BITS_OFFSET, 0);
             }
             var id = readEntry();
             if (i > 0 && !id.isAfter(last)) {
@@ -63,33 +65,33 @@ final class PendingTable implements AutoCloseable {
 
     /// Reads an id in the form that both lists have.
     StreamId readId() throws RdbException {
-        long ms = Long.reverseBytes(from.littleEndian());
-        return new StreamId(ms, Long.reverseBytes(from.littleEndian()));
+        long ms = Long.reverseBytes(reader.readLongLE());
+        return new StreamId(ms, Long.reverseBytes(reader.readLongLE()));
     }
 
     private StreamId readEntry() throws RdbException {
         var id = readId();
-        deliveredMs = Math.max(0, from.littleEndian()); // XCLAIM cannot recreate a negative time
-        deliveries = from.length();
+        deliveredMs = Math.max(0, reader.readLongLE()); // XCLAIM cannot recreate a negative time
+        deliveries = reader.readLength();
         return id;
     }
 
     /// Assigns an entry to a consumer; returns false if the entry does not exist or already has a consumer. Leaves the
     /// reader where it was.
-    boolean take(StreamId id) throws RdbException {
-        long position = from.position();
-        boolean isTaken = count > 0 && take(id, findRun(id));
-        from.seek(position);
+    boolean assignEntry(StreamId id) throws RdbException {
+        long position = reader.position();
+        boolean isTaken = entryCount > 0 && assignEntryInRun(id, findRun(id));
+        reader.seek(position);
         return isTaken;
     }
 
     /// The last run that does not begin after this id, or else the first one.
     private long findRun(StreamId id) throws RdbException {
         long low = 0;
-        long high = (count - 1) / RUN_ENTRIES;
+        long high = (entryCount - 1) / RUN_ENTRIES;
         while (low < high) {
             long middle = (low + high + 1) >>> 1;
-            from.seek(Memory.getLong(row(middle)));
+            reader.seek(Memory.getLong(rowAddress(middle)));
             if (readId().isAfter(id)) {
                 high = middle - 1;
             } else {
@@ -99,13 +101,13 @@ final class PendingTable implements AutoCloseable {
         return low;
     }
 
-    private boolean take(StreamId id, long run) throws RdbException {
-        from.seek(Memory.getLong(row(run)));
-        long taken = Memory.getLong(row(run) + TAKEN);
-        for (int i = 0; i < Math.min(RUN_ENTRIES, count - run * RUN_ENTRIES); i++) {
+    private boolean assignEntryInRun(StreamId id, long run) throws RdbException {
+        reader.seek(Memory.getLong(rowAddress(run)));
+        long taken = Memory.getLong(rowAddress(run) + ASSIGNED_BITS_OFFSET);
+        for (int i = 0; i < Math.min(RUN_ENTRIES, entryCount - run * RUN_ENTRIES); i++) {
             if (readEntry().equals(id) && (taken & 1L << i) == 0) {
-                Memory.putLong(row(run) + TAKEN, taken | 1L << i);
-                takenCount++;
+                Memory.putLong(rowAddress(run) + ASSIGNED_BITS_OFFSET, taken | 1L << i);
+                assignedCount++;
                 return true;
             }
         }
@@ -121,16 +123,16 @@ final class PendingTable implements AutoCloseable {
         return deliveries < 0 ? Long.MAX_VALUE : deliveries; // unsigned in the file
     }
 
-    boolean isAllTaken() {
-        return takenCount == count;
+    boolean isAllAssigned() {
+        return assignedCount == entryCount;
     }
 
-    private long row(long run) {
-        return table + ROW_BYTES * run;
+    private long rowAddress(long run) {
+        return tableAddress + ROW_BYTES * run;
     }
 
     @Override
     public void close() {
-        memory.close();
+        tableBuffer.close();
     }
 }

@@ -5,7 +5,7 @@ public final class RdbException extends Exception {
     private static final long serialVersionUID = 1;
 
     private long position = -1;
-    private long start = -1;
+    private long entryStart = -1;
 
     RdbException(String message) {
         super(message);
@@ -13,12 +13,12 @@ public final class RdbException extends Exception {
 
     /// Adds the position of the error, unless it has one.
     ///
-    /// @param found position in the file where the error was found
-    /// @param began position in the file where the entry begins
-    RdbException at(long found, long began) {
+    /// @param errorPosition position in the file where the error was found
+    /// @param entryPosition position in the file where the entry begins
+    RdbException withPosition(long errorPosition, long entryPosition) {
         if (position < 0) {
-            position = found;
-            start = began;
+            position = errorPosition;
+            entryStart = entryPosition;
         }
         return this;
     }
@@ -29,7 +29,7 @@ public final class RdbException extends Exception {
     }
 
     /// The position where the entry begins; −1 if unknown.
-    long start() {
-        return start;
+    long entryStart() {
+        return entryStart;
     }
 }

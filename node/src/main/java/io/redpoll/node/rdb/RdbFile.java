@@ -19,7 +19,7 @@ public final class RdbFile implements AutoCloseable {
     /// A DUMP payload ends with the version of the format (2 bytes) and a checksum (8 bytes).
     public static final int PAYLOAD_FOOTER_BYTES = 10;
 
-    private static final int PART_BYTES = 64 << 10;
+    private static final int COPY_BUFFER_BYTES = 64 << 10;
 
     /// Receives the contents of a file, in their order.
     public interface Visitor {
@@ -40,13 +40,13 @@ public final class RdbFile implements AutoCloseable {
 
     private final Path path;
     private final Arena arena = Arena.ofConfined();
-    private final MemorySegment bytes;
+    private final MemorySegment mappedFile;
 
     /// @throws IOException if there is no such file
     public RdbFile(Path path) throws IOException {
         this.path = path;
         try (var file = FileChannel.open(path)) {
-            bytes = file.map(FileChannel.MapMode.READ_ONLY, 0, file.size(), arena);
+            mappedFile = file.map(FileChannel.MapMode.READ_ONLY, 0, file.size(), arena);
         }
     }
 
@@ -60,8 +60,8 @@ public final class RdbFile implements AutoCloseable {
         private long expiresAtMs;
         private long idleSeconds;
         private int frequency;
-        private long typeAt;
-        private long valueAt;
+        private long typePosition;
+        private long valuePosition;
 
         private Entry(int version, RdbReader reader) {
             this.version = version;
@@ -106,18 +106,18 @@ public final class RdbFile implements AutoCloseable {
         /// @throws IOException if the value is damaged
         public long digest() throws IOException {
             var digest = new ValueDigest();
-            try (var value = new RdbReader(bytes.address() + valueAt, reader.position() - valueAt)) {
-                value.value(Memory.getByte(bytes.address() + typeAt) & 0xff, digest);
+            try (var value = new RdbReader(mappedFile.address() + valuePosition, reader.position() - valuePosition)) {
+                value.readValue(Memory.getByte(mappedFile.address() + typePosition) & 0xff, digest);
             } catch (RdbException e) {
                 throw new IOException(
-                        "%s is damaged: in the value at byte %d: %s".formatted(path, valueAt, e.getMessage()), e);
+                        "%s is damaged: in the value at byte %d: %s".formatted(path, valuePosition, e.getMessage()), e);
             }
             return digest.value();
         }
 
         /// How long the [payload][#writePayload(OutputStream)] is.
         public long payloadBytes() {
-            return 1 + reader.position() - valueAt + PAYLOAD_FOOTER_BYTES;
+            return 1 + reader.position() - valuePosition + PAYLOAD_FOOTER_BYTES;
         }
 
         /// Writes the value in the format of DUMP and RESTORE, in several parts if it is large.
@@ -125,38 +125,38 @@ public final class RdbFile implements AutoCloseable {
             long end = reader.position();
             var footer = ByteBuffer.allocate(PAYLOAD_FOOTER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
             footer.putShort((short) version);
-            long sum = Crc64.of(0, bytes.address() + typeAt, 1);
-            sum = Crc64.of(sum, bytes.address() + valueAt, end - valueAt);
+            long sum = Crc64.of(0, mappedFile.address() + typePosition, 1);
+            sum = Crc64.of(sum, mappedFile.address() + valuePosition, end - valuePosition);
             sum = Crc64.of(sum, footerBytes.of(footer.array()).address(), Short.BYTES);
             footer.putLong(sum);
-            out.write(Memory.getByte(bytes.address() + typeAt));
-            var part = new byte[(int) Math.min(PART_BYTES, end - valueAt)];
-            for (long at = valueAt; at < end; at += part.length) {
+            out.write(Memory.getByte(mappedFile.address() + typePosition));
+            var part = new byte[(int) Math.min(COPY_BUFFER_BYTES, end - valuePosition)];
+            for (long at = valuePosition; at < end; at += part.length) {
                 int length = (int) Math.min(part.length, end - at);
-                MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, at, part, 0, length);
+                MemorySegment.copy(mappedFile, ValueLayout.JAVA_BYTE, at, part, 0, length);
                 out.write(part, 0, length);
             }
             out.write(footer.array());
         }
 
         /// Returns false, and stops before the value, if that belongs to a module type that the node lacks.
-        private boolean read(int first) throws RdbException {
+        private boolean read(int firstByte) throws RdbException {
             expiresAtMs = 0;
             idleSeconds = -1;
             frequency = -1;
-            int code = first;
+            int code = firstByte;
             while (RdbPartLoader.isAttribute(code)) {
                 switch (code) {
-                    case RdbOpcode.EXPIRES_MS -> expiresAtMs = Math.max(1, reader.littleEndian());
-                    case RdbOpcode.EXPIRES_SECONDS -> expiresAtMs = Math.max(1, reader.littleEndianInt() * 1000L);
-                    case RdbOpcode.IDLE -> idleSeconds = reader.count();
-                    default -> frequency = reader.oneByte();
+                    case RdbOpcode.EXPIRES_MS -> expiresAtMs = Math.max(1, reader.readLongLE());
+                    case RdbOpcode.EXPIRES_SECONDS -> expiresAtMs = Math.max(1, reader.readIntLE() * 1000L);
+                    case RdbOpcode.IDLE -> idleSeconds = reader.readCount();
+                    default -> frequency = reader.readByte();
                 }
-                code = reader.oneByte();
+                code = reader.readByte();
             }
-            typeAt = reader.position() - 1;
-            key = reader.key();
-            valueAt = reader.position();
+            typePosition = reader.position() - 1;
+            key = reader.readKey();
+            valuePosition = reader.position();
             if (reader.isUnsupportedModule(code)) {
                 return false;
             }
@@ -170,7 +170,7 @@ public final class RdbFile implements AutoCloseable {
     /// @throws IOException if the file is damaged, or has unsupported data
     public void read(Visitor visitor) throws IOException {
         long end = readSnapshot(visitor);
-        if (end < bytes.byteSize()) {
+        if (end < mappedFile.byteSize()) {
             throw new IOException("%s is damaged: at byte %d: there is more data after the end of the file's content"
                     .formatted(path, end));
         }
@@ -180,30 +180,29 @@ public final class RdbFile implements AutoCloseable {
     ///
     /// @return how long the snapshot is
     public long readSnapshot(Visitor visitor) throws IOException {
-        var reader = new RdbReader(bytes.address(), bytes.byteSize());
+        var reader = new RdbReader(mappedFile.address(), mappedFile.byteSize());
         try (reader) {
-            int version = RdbHeader.read(bytes.address(), reader);
+            int version = RdbHeader.readVersion(mappedFile.address(), reader);
             var entry = new Entry(version, reader);
-            for (int code = reader.oneByte(); code != RdbOpcode.END; code = reader.oneByte()) {
+            for (int code = reader.readByte(); code != RdbOpcode.END; code = reader.readByte()) {
                 switch (code) {
-                    case RdbOpcode.SELECT_DATABASE -> entry.database = (int) reader.count();
+                    case RdbOpcode.SELECT_DATABASE -> entry.database = (int) reader.readCount();
                     case RdbOpcode.RESIZE_DATABASE -> {
-                        reader.count();
-                        reader.count();
+                        reader.readCount();
+                        reader.readCount();
                     }
                     case RdbOpcode.AUX -> {
                         reader.skipString();
                         reader.skipString();
                     }
-                    case RdbOpcode.FUNCTION -> visitor.library(reader.text());
+                    case RdbOpcode.FUNCTION -> visitor.library(reader.readLibrarySource());
                     case RdbOpcode.SLOT_INFO -> {
-                        reader.count();
-                        reader.count();
-                        reader.count();
+                        reader.readCount();
+                        reader.readCount();
+                        reader.readCount();
                     }
                     case RdbOpcode.MODULE_AUX -> skipModuleData(reader, visitor);
-                    case RdbOpcode.FUNCTION_OF_CANDIDATES ->
-                        throw new RdbException("it contains data that no node can load");
+                    case RdbOpcode.FUNCTION_PRE_GA -> throw new RdbException("it contains data that no node can load");
                     default -> {
                         if (entry.read(code)) {
                             visitor.entry(entry);
@@ -214,7 +213,7 @@ public final class RdbFile implements AutoCloseable {
                 }
             }
             if (RdbHeader.hasChecksum(version)) {
-                checksum(reader);
+                verifyChecksum(reader);
             }
             return reader.position();
         } catch (RdbException e) {
@@ -224,17 +223,17 @@ public final class RdbFile implements AutoCloseable {
     }
 
     private static void skipModuleData(RdbReader reader, Visitor visitor) throws RdbException {
-        var type = reader.moduleName();
+        var type = reader.readModuleName();
         if (!visitor.skipsModuleData(type)) {
             throw new RdbException("it holds data of the module type '" + type + "', which no node can load");
         }
         reader.skipModuleData();
     }
 
-    private void checksum(RdbReader reader) throws RdbException {
+    private void verifyChecksum(RdbReader reader) throws RdbException {
         long content = reader.position();
-        long told = reader.littleEndian();
-        if (told != 0 && told != Crc64.of(0, bytes.address(), content)) {
+        long storedChecksum = reader.readLongLE();
+        if (storedChecksum != 0 && storedChecksum != Crc64.of(0, mappedFile.address(), content)) {
             throw new RdbException("its checksum is wrong");
         }
     }

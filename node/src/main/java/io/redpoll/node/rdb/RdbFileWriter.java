@@ -16,41 +16,41 @@ public final class RdbFileWriter implements AutoCloseable {
     private static final int SYNC_BYTES = 32 << 20;
 
     private final Disk disk;
-    private final Path temporary;
+    private final Path temporaryPath;
     private final Path path;
     private final Disk.DiskFile file;
-    private final Checksum sum;
-    private long unsynced;
-    private boolean complete;
+    private final Checksum checksum;
+    private long unsyncedBytes;
+    private boolean isComplete;
 
     /// @param path the name of the complete file
-    public RdbFileWriter(Disk disk, Path temporary, Path path, boolean checksums) throws IOException {
+    public RdbFileWriter(Disk disk, Path temporaryPath, Path path, boolean writesChecksum) throws IOException {
         this.disk = disk;
-        this.temporary = temporary;
+        this.temporaryPath = temporaryPath;
         this.path = path;
-        this.sum = new Checksum(checksums);
-        this.file = disk.createForBackup(temporary, path);
+        this.checksum = new Checksum(writesChecksum);
+        this.file = disk.createForBackup(temporaryPath, path);
     }
 
     /// The running checksum of the pieces that are written; stays 0 if checksums are disabled.
     public static final class Checksum {
-        private final boolean wanted;
+        private final boolean isEnabled;
         private long crc;
 
-        public Checksum(boolean wanted) {
-            this.wanted = wanted;
+        public Checksum(boolean isEnabled) {
+            this.isEnabled = isEnabled;
         }
 
         /// Writes a piece to the file, and adds it to the checksum.
         public void write(ByteBuf piece, WritableByteChannel to) throws IOException {
-            if (wanted) {
+            if (isEnabled) {
                 crc = Crc64.of(crc, piece.memoryAddress() + piece.readerIndex(), piece.readableBytes());
             }
             writeAll(piece.nioBuffer(), to);
         }
 
         /// Writes the checksum itself.
-        public void end(WritableByteChannel to) throws IOException {
+        public void writeChecksum(WritableByteChannel to) throws IOException {
             var bytes = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
             writeAll(bytes.putLong(crc).flip(), to);
         }
@@ -63,21 +63,21 @@ public final class RdbFileWriter implements AutoCloseable {
     }
 
     public void write(ByteBuf piece) throws IOException {
-        sum.write(piece, file);
-        unsynced += piece.readableBytes();
-        if (unsynced >= SYNC_BYTES) {
+        checksum.write(piece, file);
+        unsyncedBytes += piece.readableBytes();
+        if (unsyncedBytes >= SYNC_BYTES) {
             file.sync();
-            unsynced = 0;
+            unsyncedBytes = 0;
         }
     }
 
     /// Completes the file and renames it, replacing any older file; durable when this returns.
     public void complete() throws IOException {
-        sum.end(file);
+        checksum.writeChecksum(file);
         file.sync();
         file.close();
-        disk.rename(temporary, path);
-        complete = true;
+        disk.rename(temporaryPath, path);
+        isComplete = true;
         var directory = path.toAbsolutePath().getParent();
         if (directory != null) {
             disk.syncDirectory(directory);
@@ -86,9 +86,9 @@ public final class RdbFileWriter implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        if (!complete) {
+        if (!isComplete) {
             file.close();
-            disk.delete(temporary);
+            disk.delete(temporaryPath);
         }
     }
 }

@@ -24,21 +24,21 @@ public final class RdbHeader {
     }
 
     /// Whether bytes begin as an RDB file does.
-    public static boolean isAt(long address, long size) {
-        return size >= BYTES && (begins(address, REDIS) || begins(address, VALKEY));
+    public static boolean isPresentAt(long address, long size) {
+        return size >= BYTES && (startsWith(address, REDIS) || startsWith(address, VALKEY));
     }
 
     /// Reads the header, and returns the version.
     ///
     /// @param address the address of the reader's first byte
     /// @throws RdbException if there is no header, or if its version is not supported
-    static int read(long address, RdbReader reader) throws RdbException {
+    static int readVersion(long address, RdbReader reader) throws RdbException {
         reader.skip(BYTES);
-        if (!isAt(address, BYTES)) {
+        if (!isPresentAt(address, BYTES)) {
             throw new RdbException("it is not an RDB file");
         }
-        int magic = begins(address, VALKEY) ? VALKEY.length() : REDIS.length();
-        var digits = text(address + magic, BYTES - magic);
+        int magic = startsWith(address, VALKEY) ? VALKEY.length() : REDIS.length();
+        var digits = readText(address + magic, BYTES - magic);
         if (!digits.matches("[0-9]+")) {
             throw new RdbException("the version of the format is not a number");
         }
@@ -51,11 +51,11 @@ public final class RdbHeader {
         return version;
     }
 
-    private static boolean begins(long address, String magic) {
-        return text(address, magic.length()).equals(magic);
+    private static boolean startsWith(long address, String magic) {
+        return readText(address, magic.length()).equals(magic);
     }
 
-    private static String text(long address, int length) {
+    private static String readText(long address, int length) {
         return new String(new Slice().point(address, length).toBytes(), StandardCharsets.ISO_8859_1);
     }
 }

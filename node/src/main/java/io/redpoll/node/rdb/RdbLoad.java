@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// once. The calling thread must not hold a slot lock.
 public final class RdbLoad {
     private static final Logger LOG = Logger.getLogger(RdbLoad.class.getName());
-    private static final long SUM_BYTES = 1 << 20;
+    private static final long CHECKSUM_STEP_BYTES = 1 << 20;
 
     /// Receives the source text of each library of functions, before the rest of the file is read.
     @FunctionalInterface
@@ -28,25 +28,25 @@ public final class RdbLoad {
     private final RdbReader reader;
     private final Keyspace keyspace;
     private final long nowMs;
-    private final boolean checksums;
+    private final boolean verifiesChecksum;
     private final LoadProgress progress;
     private final RdbLoaders loaders;
 
     private int version;
-    private long sum;
-    private long summed;
+    private long checksum;
+    private long checksummedBytes;
     private int database;
     private String streamDatabase = "0";
-    private @Nullable SavedPosition position;
+    private @Nullable SavedPosition savedPosition;
     private BooleanSupplier isCancelled = () -> false;
 
     /// Entries that were found and are not loaded yet.
-    private @Nullable RdbPart part;
+    private @Nullable RdbPart pendingPart;
 
     /// @param path the file, for error messages
     /// @param address the address of the file's bytes
     /// @param dropsExpired whether expired keys are left out
-    /// @param checksums whether the file's checksum is checked
+    /// @param verifiesChecksum whether the file's checksum is checked
     public RdbLoad(
             Path path,
             long address,
@@ -54,20 +54,20 @@ public final class RdbLoad {
             Keyspace keyspace,
             long nowMs,
             boolean dropsExpired,
-            boolean checksums,
+            boolean verifiesChecksum,
             LoadProgress progress) {
         this.path = path;
         this.address = address;
         this.reader = new RdbReader(address, size);
         this.keyspace = keyspace;
         this.nowMs = nowMs;
-        this.checksums = checksums;
+        this.verifiesChecksum = verifiesChecksum;
         this.progress = progress;
         this.loaders = new RdbLoaders(address, keyspace, nowMs, dropsExpired);
     }
 
     /// Makes the load fail as soon as a condition is true, which is checked about once for each MB.
-    public void endIf(BooleanSupplier condition) {
+    public void cancelWhen(BooleanSupplier condition) {
         isCancelled = condition;
     }
 
@@ -79,40 +79,40 @@ public final class RdbLoad {
     public long run(LibrarySink libraries) throws IOException {
         long at = 0;
         try {
-            version = RdbHeader.read(address, reader);
+            version = RdbHeader.readVersion(address, reader);
             while (true) {
                 at = reader.position();
-                int code = reader.oneByte();
+                int code = reader.readByte();
                 if (code == RdbOpcode.END) {
                     break;
                 }
                 if (isEntry(code)) {
-                    entry(code);
+                    scanEntry(code);
                 } else {
                     loadPart();
-                    next(code, libraries);
+                    handleOpcode(code, libraries);
                     requireNotCancelled();
                 }
-                if (reader.position() - summed >= SUM_BYTES) {
-                    addUp(reader.position());
-                    progress.reached(summed, loaders.keys(), loaders.keysExpired());
+                if (reader.position() - checksummedBytes >= CHECKSUM_STEP_BYTES) {
+                    updateChecksum(reader.position());
+                    progress.update(checksummedBytes, loaders.keysLoaded(), loaders.keysExpired());
                 }
             }
             loadPart();
-            checksum();
-            loaders.finish();
+            verifyChecksum();
+            loaders.awaitAllParts();
             if (loaders.keysEmpty() > 0) {
                 LOG.log(
                         Level.WARNING,
                         "Skipped {0} keys whose collection has no elements in the RDB file, as Redis does",
                         Long.toString(loaders.keysEmpty()));
             }
-            progress.reached(reader.position(), loaders.keys(), loaders.keysExpired());
+            progress.update(reader.position(), loaders.keysLoaded(), loaders.keysExpired());
         } catch (RdbException e) {
-            var located = e.at(reader.position(), at);
+            var located = e.withPosition(reader.position(), at);
             throw new IOException(
                     "%s cannot be loaded: at byte %d, in what begins at byte %d: %s. Restore it from a copy, or see what redis-check-rdb says of it."
-                            .formatted(path, located.position(), located.start(), e.getMessage()),
+                            .formatted(path, located.position(), located.entryStart(), e.getMessage()),
                     e);
         } finally {
             reader.close();
@@ -123,30 +123,30 @@ public final class RdbLoad {
 
     /// The journal position that the file was saved at; null if the file does not contain it.
     @Nullable
-    public SavedPosition position() {
-        return position;
+    public SavedPosition savedPosition() {
+        return savedPosition;
     }
 
-    private void next(int code, LibrarySink libraries) throws IOException, RdbException {
+    private void handleOpcode(int code, LibrarySink libraries) throws IOException, RdbException {
         switch (code) {
-            case RdbOpcode.SELECT_DATABASE -> select(reader.count());
+            case RdbOpcode.SELECT_DATABASE -> selectDatabase(reader.readCount());
             case RdbOpcode.RESIZE_DATABASE -> {
                 // Each slot has a table of its own, and these totals do not say how the keys are distributed.
-                reader.count();
-                reader.count();
+                reader.readCount();
+                reader.readCount();
             }
-            case RdbOpcode.AUX -> aux(reader.auxText(), reader.auxText());
+            case RdbOpcode.AUX -> handleAuxField(reader.readAuxText(), reader.readAuxText());
             case RdbOpcode.SLOT_INFO -> {
                 for (int i = 0; i < 3; i++) {
-                    reader.count();
+                    reader.readCount();
                 }
             }
-            case RdbOpcode.FUNCTION -> libraries.accept(reader.text());
-            case RdbOpcode.FUNCTION_OF_CANDIDATES ->
+            case RdbOpcode.FUNCTION -> libraries.accept(reader.readLibrarySource());
+            case RdbOpcode.FUNCTION_PRE_GA ->
                 throw new RdbException("it holds a function as only release candidates of Redis 7.0 wrote it");
             case RdbOpcode.MODULE_AUX ->
                 throw new RdbException(
-                        "it holds data of the module '" + reader.moduleName() + "', which is not supported");
+                        "it holds data of the module '" + reader.readModuleName() + "', which is not supported");
             default -> throw new AssertionError(code);
         }
     }
@@ -167,7 +167,7 @@ public final class RdbLoad {
         return code < RdbOpcode.SLOT_INFO || RdbPartLoader.isAttribute(code);
     }
 
-    private void select(long number) throws RdbException {
+    private void selectDatabase(long number) throws RdbException {
         if (number >= keyspace.databases()) {
             throw new RdbException("it has keys in database " + number + ", and there are " + keyspace.databases()
                     + " here (databases)");
@@ -175,21 +175,21 @@ public final class RdbLoad {
         database = (int) number;
     }
 
-    private void aux(String name, String text) {
+    private void handleAuxField(String name, String text) {
         switch (name) {
             case "redis-ver" -> LOG.log(Level.INFO, "Loading RDB produced by version {0}", text);
             case "valkey-ver" -> LOG.log(Level.INFO, "Loading RDB produced by Valkey version {0}", text);
-            case "ctime" -> age(text);
+            case "ctime" -> logFileAge(text);
             case "repl-stream-db" -> streamDatabase = text;
-            case SavedPosition.FIELD -> {
-                position = SavedPosition.parse(text);
+            case SavedPosition.AUX_FIELD_NAME -> {
+                savedPosition = SavedPosition.parse(text);
                 loaders.keepExpired(); // replicas have these keys, too, and must be told when they are deleted
             }
             default -> {}
         }
     }
 
-    private void age(String text) {
+    private void logFileAge(String text) {
         try {
             long seconds = nowMs / 1000 - Long.parseLong(text);
             LOG.log(Level.INFO, "RDB age {0} seconds", Long.toString(Math.max(0, seconds)));
@@ -201,25 +201,25 @@ public final class RdbLoad {
     /// Skips an entry, which is loaded later together with its neighbours.
     ///
     /// @param code its first byte, which has been read already
-    private void entry(int code) throws IOException, RdbException {
-        if (part == null) {
-            part = new RdbPart(database, reader.position() - 1);
+    private void scanEntry(int code) throws IOException, RdbException {
+        if (pendingPart == null) {
+            pendingPart = new RdbPart(database, reader.position() - 1);
         }
         int type = code;
         while (RdbPartLoader.isAttribute(type)) {
             RdbPartLoader.skipAttribute(type, reader);
-            type = reader.oneByte();
+            type = reader.readByte();
         }
         long key = reader.position();
-        long before = reader.expandedPosition();
+        long before = reader.decompressedPosition();
         reader.skipString();
         reader.skipValue(type);
-        part.add(key, reader.position());
-        boolean isLarge = reader.expandedPosition() - before > loaders.entryBytesMax();
-        if (part.isFull() || isLarge) {
+        pendingPart.addEntry(key, reader.position());
+        boolean isLarge = reader.decompressedPosition() - before > loaders.parallelEntryBytesMax();
+        if (pendingPart.isFull() || isLarge) {
             loadPart();
             if (isLarge) {
-                loaders.finish();
+                loaders.awaitAllParts();
             }
             requireNotCancelled();
         }
@@ -232,33 +232,36 @@ public final class RdbLoad {
     }
 
     private void loadPart() throws RdbException {
-        if (part != null) {
-            loaders.load(part);
-            part = null;
+        if (pendingPart != null) {
+            loaders.load(pendingPart);
+            pendingPart = null;
         }
     }
 
-    private void addUp(long position) {
-        if (checksums) {
-            sum = Crc64.of(sum, address + summed, position - summed);
+    private void updateChecksum(long position) {
+        if (verifiesChecksum) {
+            checksum = Crc64.of(checksum, address + checksummedBytes, position - checksummedBytes);
         }
-        summed = position;
+        checksummedBytes = position;
     }
 
-    private void checksum() throws RdbException {
+    private void verifyChecksum() throws RdbException {
         if (!RdbHeader.hasChecksum(version)) {
             return;
         }
-        addUp(reader.position());
-        long told = reader.littleEndian();
-        if (!checksums) {
+        updateChecksum(reader.position());
+        long storedChecksum = reader.readLongLE();
+        if (!verifiesChecksum) {
             return;
         }
-        if (told == 0) {
+        if (storedChecksum == 0) {
             LOG.log(Level.INFO, "RDB file was saved with checksum disabled: no check performed.");
-        } else if (told != sum) {
+        } else if (storedChecksum != checksum) {
             throw new RdbException(String.format(
-                    Locale.ROOT, "it is damaged: its checksum is %016x, but its content has %016x", told, sum));
+                    Locale.ROOT,
+                    "it is damaged: its checksum is %016x, but its content has %016x",
+                    storedChecksum,
+                    checksum));
         }
     }
 }

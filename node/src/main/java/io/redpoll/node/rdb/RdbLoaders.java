@@ -20,16 +20,16 @@ import org.jspecify.annotations.Nullable;
 /// calls this object.
 final class RdbLoaders implements AutoCloseable {
     /// The heap memory that is set aside for the two loaders and parts of a thread.
-    private static final int THREAD_BYTES = 2 << 20;
+    private static final int HEAP_BYTES_PER_THREAD = 2 << 20;
 
-    private final List<RdbPartLoader> all = new ArrayList<>();
-    private final Queue<RdbPartLoader> idle = new ConcurrentLinkedQueue<>();
+    private final List<RdbPartLoader> allLoaders = new ArrayList<>();
+    private final Queue<RdbPartLoader> idleLoaders = new ConcurrentLinkedQueue<>();
 
     /// One permit for each idle loader.
-    private final Semaphore free;
+    private final Semaphore idlePermits;
 
     private final ExecutorService threads;
-    private final AtomicLong keys = new AtomicLong();
+    private final AtomicLong keysLoaded = new AtomicLong();
     private final AtomicLong keysExpired = new AtomicLong();
     private final AtomicLong keysEmpty = new AtomicLong();
     private final AtomicReference<@Nullable Exception> failure = new AtomicReference<>();
@@ -37,45 +37,45 @@ final class RdbLoaders implements AutoCloseable {
     /// @param address where the file's bytes are
     /// @param dropsExpired whether expired keys are left out
     RdbLoaders(long address, Keyspace keyspace, long nowMs, boolean dropsExpired) {
-        int cores = Math.clamp(HeapBudget.COMMANDS.bytesMax() / THREAD_BYTES, 1, Cores.USABLE);
+        int cores = Math.clamp(HeapBudget.COMMANDS.bytesMax() / HEAP_BYTES_PER_THREAD, 1, Cores.USABLE);
         for (int i = 0; i < 2 * cores; i++) {
-            all.add(new RdbPartLoader(address, keyspace, nowMs, dropsExpired));
+            allLoaders.add(new RdbPartLoader(address, keyspace, nowMs, dropsExpired));
         }
-        idle.addAll(all);
-        free = new Semaphore(all.size());
+        idleLoaders.addAll(allLoaders);
+        idlePermits = new Semaphore(allLoaders.size());
         threads = Executors.newFixedThreadPool(
                 cores, Thread.ofPlatform().name("load-", 0).daemon().factory());
     }
 
     /// Only one larger entry may be loaded at a time, because each thread checks the memory limit for itself.
     /// Each needs two copies, and a load leaves a sixteenth of the limit free.
-    long entryBytesMax() {
-        return MemoryCeiling.LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.LIMIT_BYTES / 32 / all.size();
+    long parallelEntryBytesMax() {
+        return MemoryCeiling.LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.LIMIT_BYTES / 32 / allLoaders.size();
     }
 
     /// From now on, expired keys are loaded, too.
     void keepExpired() {
-        all.forEach(RdbPartLoader::keepExpired);
+        allLoaders.forEach(RdbPartLoader::keepExpired);
     }
 
     /// Loads a part on another thread; waits while too many are in progress.
     ///
     /// @throws RdbException if an earlier part could not be loaded
     void load(RdbPart part) throws RdbException {
-        free.acquireUninterruptibly();
-        var loader = Objects.requireNonNull(idle.poll());
-        check();
+        idlePermits.acquireUninterruptibly();
+        var loader = Objects.requireNonNull(idleLoaders.poll());
+        throwIfFailed();
         threads.execute(() -> {
             try {
                 long expired = loader.run(part);
                 keysExpired.addAndGet(expired);
-                keysEmpty.addAndGet(loader.empty());
-                keys.addAndGet(part.count() - expired - loader.empty());
+                keysEmpty.addAndGet(loader.keysEmpty());
+                keysLoaded.addAndGet(part.entryCount() - expired - loader.keysEmpty());
             } catch (RdbException | RuntimeException e) {
                 failure.compareAndSet(null, e);
             } finally {
-                idle.add(loader);
-                free.release();
+                idleLoaders.add(loader);
+                idlePermits.release();
             }
         });
     }
@@ -83,13 +83,13 @@ final class RdbLoaders implements AutoCloseable {
     /// Waits until every part is loaded.
     ///
     /// @throws RdbException if a part could not be loaded
-    void finish() throws RdbException {
-        free.acquireUninterruptibly(all.size());
-        free.release(all.size());
-        check();
+    void awaitAllParts() throws RdbException {
+        idlePermits.acquireUninterruptibly(allLoaders.size());
+        idlePermits.release(allLoaders.size());
+        throwIfFailed();
     }
 
-    private void check() throws RdbException {
+    private void throwIfFailed() throws RdbException {
         switch (failure.get()) {
             case RdbException e -> throw e;
             case RuntimeException e -> throw e;
@@ -98,8 +98,8 @@ final class RdbLoaders implements AutoCloseable {
     }
 
     /// Keys loaded so far.
-    long keys() {
-        return keys.get();
+    long keysLoaded() {
+        return keysLoaded.get();
     }
 
     /// Number of keys that were left out so far because they had expired.
@@ -115,6 +115,6 @@ final class RdbLoaders implements AutoCloseable {
     @Override
     public void close() {
         threads.close();
-        all.forEach(RdbPartLoader::close);
+        allLoaders.forEach(RdbPartLoader::close);
     }
 }

@@ -11,25 +11,25 @@ import io.redpoll.platform.bytes.Slice;
 public final class RdbModuleValue {
     private final ModuleType type;
     private final RdbReader reader;
-    private final RdbString text;
-    private final long start;
-    private final long bytes;
+    private final RdbString stringBuffer;
+    private final long startPosition;
+    private final long memoryBytes;
 
     /// Reads the items after the id.
     ///
-    /// @param text holds the current string
-    RdbModuleValue(ModuleType type, RdbReader reader, RdbString text) throws RdbException {
+    /// @param stringBuffer holds the current string
+    RdbModuleValue(ModuleType type, RdbReader reader, RdbString stringBuffer) throws RdbException {
         this.type = type;
         this.reader = reader;
-        this.text = text;
-        start = reader.position();
+        this.stringBuffer = stringBuffer;
+        startPosition = reader.position();
         try {
-            bytes = type.check(new Items());
+            memoryBytes = type.validateAndMeasure(new Items());
         } catch (ModuleDataException e) {
-            throw invalid(e);
+            throw invalidValueError(e);
         }
-        if (reader.count() != RdbModules.END) {
-            throw new RdbException(RdbModules.DAMAGED);
+        if (reader.readCount() != RdbModules.END) {
+            throw new RdbException(RdbModules.DAMAGED_MESSAGE);
         }
     }
 
@@ -38,35 +38,35 @@ public final class RdbModuleValue {
     }
 
     /// The memory that the value takes in the store.
-    long bytes() {
-        return bytes;
+    long memoryBytes() {
+        return memoryBytes;
     }
 
     /// Allocates the value, and returns its root.
     long load(SlabCache cache) throws RdbException {
-        reader.seek(start);
+        reader.seek(startPosition);
         try {
             long root = type.load(new Items(), cache);
-            reader.count();
+            reader.readCount();
             return root;
         } catch (ModuleDataException e) {
-            throw invalid(e);
+            throw invalidValueError(e);
         }
     }
 
     /// Passes on all items.
     void writeTo(ModuleOutput out) throws RdbException {
-        reader.seek(start);
-        for (long kind = reader.count(); kind != RdbModules.END; kind = reader.count()) {
+        reader.seek(startPosition);
+        for (long kind = reader.readCount(); kind != RdbModules.END; kind = reader.readCount()) {
             switch ((int) kind) {
-                case RdbModules.UNSIGNED -> out.unsigned(reader.length());
-                case RdbModules.DOUBLE -> out.real(Double.longBitsToDouble(reader.littleEndian()));
-                default -> out.string(reader.string(text));
+                case RdbModules.UNSIGNED -> out.unsigned(reader.readLength());
+                case RdbModules.DOUBLE -> out.real(Double.longBitsToDouble(reader.readLongLE()));
+                default -> out.string(reader.readString(stringBuffer));
             }
         }
     }
 
-    private RdbException invalid(ModuleDataException cause) {
+    private RdbException invalidValueError(ModuleDataException cause) {
         return new RdbException("a value of the module type '" + type.name() + "' is invalid: " + cause.getMessage());
     }
 
@@ -76,23 +76,23 @@ public final class RdbModuleValue {
 
     private final class Items implements ModuleInput {
         @Override
-        public long unsigned() throws ModuleDataException {
-            return next(RdbModules.UNSIGNED, reader::length);
+        public long readUnsigned() throws ModuleDataException {
+            return readItem(RdbModules.UNSIGNED, reader::readLength);
         }
 
         @Override
-        public double real() throws ModuleDataException {
-            return Double.longBitsToDouble(next(RdbModules.DOUBLE, reader::littleEndian));
+        public double readDouble() throws ModuleDataException {
+            return Double.longBitsToDouble(readItem(RdbModules.DOUBLE, reader::readLongLE));
         }
 
         @Override
-        public Slice string() throws ModuleDataException {
-            return next(RdbModules.STRING, () -> reader.string(text));
+        public Slice readString() throws ModuleDataException {
+            return readItem(RdbModules.STRING, () -> reader.readString(stringBuffer));
         }
 
-        private <T> T next(int kind, Item<T> item) throws ModuleDataException {
+        private <T> T readItem(int kind, Item<T> item) throws ModuleDataException {
             try {
-                if (reader.count() != kind) {
+                if (reader.readCount() != kind) {
                     throw new ModuleDataException("an item is missing, or has another kind");
                 }
                 return item.read();

@@ -19,7 +19,7 @@ final class RdbModules {
     static final int DOUBLE = 4;
     static final int STRING = 5;
 
-    static final String DAMAGED = "data of a module is damaged";
+    static final String DAMAGED_MESSAGE = "data of a module is damaged";
 
     private static final String ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     private static final int NAME_LENGTH = 9;
@@ -27,15 +27,15 @@ final class RdbModules {
 
     private RdbModules() {}
 
-    static long id(ModuleType type) {
+    static long typeId(ModuleType type) {
         long id = 0;
         for (int i = 0; i < NAME_LENGTH; i++) {
             id = id << 6 | ALPHABET.indexOf(type.name().charAt(i));
         }
-        return id << VERSION_BITS | type.version();
+        return id << VERSION_BITS | type.encodingVersion();
     }
 
-    static String name(long id) {
+    static String typeName(long id) {
         var name = new StringBuilder();
         for (int i = 1; i <= NAME_LENGTH; i++) {
             name.append(ALPHABET.charAt((int) (id >>> (Long.SIZE - 6 * i)) & 63));
@@ -44,42 +44,42 @@ final class RdbModules {
     }
 
     /// The type with this name and version; null if the node has none.
-    static @Nullable ModuleType type(long id) {
+    static @Nullable ModuleType findType(long id) {
         return Type.modules().stream()
-                .filter(type -> id(type) == id)
+                .filter(type -> typeId(type) == id)
                 .findFirst()
                 .orElse(null);
     }
 
     /// Writes a value, beginning with the number of its type.
     static void write(ModuleType type, long root, RdbWriter out) {
-        out.type(RdbType.MODULE);
-        out.length(id(type));
+        out.writeTypeAndKey(RdbType.MODULE);
+        out.writeLength(typeId(type));
         type.save(root, new ModuleOutput() {
             @Override
             public void unsigned(long value) {
-                out.length(UNSIGNED);
-                out.length(value);
+                out.writeLength(UNSIGNED);
+                out.writeLength(value);
             }
 
             @Override
             public void real(double value) {
-                out.length(DOUBLE);
-                out.littleEndian(Double.doubleToRawLongBits(value), Double.BYTES);
+                out.writeLength(DOUBLE);
+                out.writeLittleEndian(Double.doubleToRawLongBits(value), Double.BYTES);
             }
 
             @Override
             public void string(Slice value) {
-                out.length(STRING);
-                out.string(value);
+                out.writeLength(STRING);
+                out.writeString(value);
             }
         });
-        out.length(END);
+        out.writeLength(END);
     }
 
-    /// The error for a value whose id has no [#type(long)].
-    static RdbException unsupported(long id) {
+    /// The error for a value whose id has no [#findType(long)].
+    static RdbException unsupportedTypeError(long id) {
         return new RdbException("it is a value of the module type '%s' in version %d, which is not supported"
-                .formatted(name(id), id & ((1 << VERSION_BITS) - 1)));
+                .formatted(typeName(id), id & ((1 << VERSION_BITS) - 1)));
     }
 }

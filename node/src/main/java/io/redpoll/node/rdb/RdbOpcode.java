@@ -9,7 +9,7 @@ public final class RdbOpcode {
     public static final int FUNCTION = 245;
 
     /// A function in the format of release candidates of Redis 7.0.
-    static final int FUNCTION_OF_CANDIDATES = 246;
+    static final int FUNCTION_PRE_GA = 246;
 
     static final int MODULE_AUX = 247;
 

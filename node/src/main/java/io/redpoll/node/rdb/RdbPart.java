@@ -11,55 +11,55 @@ final class RdbPart {
     static final int ENTRIES_MAX = 16_384;
 
     final int database;
-    final long from;
+    final long startPosition;
 
-    private long to;
-    private int count;
-    private int[] starts = new int[64];
-    private int[] keys = new int[64];
+    private long endPosition;
+    private int entryCount;
+    private int[] entryOffsets = new int[64];
+    private int[] keyOffsets = new int[64];
 
-    /// @param from position in the file where the part begins
-    RdbPart(int database, long from) {
+    /// @param startPosition position in the file where the part begins
+    RdbPart(int database, long startPosition) {
         this.database = database;
-        this.from = from;
-        this.to = from;
+        this.startPosition = startPosition;
+        this.endPosition = startPosition;
     }
 
     /// Whether the part is as large as one thread should load at a time.
     boolean isFull() {
-        return to - from >= BYTES_MAX || count == ENTRIES_MAX;
+        return endPosition - startPosition >= BYTES_MAX || entryCount == ENTRIES_MAX;
     }
 
     /// Adds the entry that begins where the last one ended.
     ///
-    /// @param key position of its key in the file
+    /// @param keyPosition position of its key in the file
     /// @param end position after the entry
-    void add(long key, long end) {
-        if (count == starts.length) {
-            starts = Arrays.copyOf(starts, 2 * count);
-            keys = Arrays.copyOf(keys, 2 * count);
+    void addEntry(long keyPosition, long end) {
+        if (entryCount == entryOffsets.length) {
+            entryOffsets = Arrays.copyOf(entryOffsets, 2 * entryCount);
+            keyOffsets = Arrays.copyOf(keyOffsets, 2 * entryCount);
         }
-        starts[count] = (int) (to - from);
-        keys[count] = (int) (key - from);
-        count++;
-        to = end;
+        entryOffsets[entryCount] = (int) (endPosition - startPosition);
+        keyOffsets[entryCount] = (int) (keyPosition - startPosition);
+        entryCount++;
+        endPosition = end;
     }
 
-    int count() {
-        return count;
+    int entryCount() {
+        return entryCount;
     }
 
     long bytes() {
-        return to - from;
+        return endPosition - startPosition;
     }
 
     /// Where an entry begins, in bytes from the start of the part.
-    int start(int entry) {
-        return starts[entry];
+    int entryOffset(int entry) {
+        return entryOffsets[entry];
     }
 
     /// Where an entry's key begins, in bytes from the start of the part.
-    int key(int entry) {
-        return keys[entry];
+    int keyOffset(int entry) {
+        return keyOffsets[entry];
     }
 }

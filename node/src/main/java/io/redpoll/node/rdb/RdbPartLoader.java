@@ -8,22 +8,22 @@ import io.redpoll.platform.bytes.Slice;
 /// Puts the entries of [RdbPart]s into a keyspace. Used by one thread at a time, which holds no slot lock.
 final class RdbPartLoader implements AutoCloseable {
     /// How many keys are prefetched into the CPU cache together.
-    private static final int BATCH = 64;
+    private static final int PREFETCH_BATCH_KEYS = 64;
 
     private final long address;
     private final Keyspace keyspace;
     private final long nowMs;
     private volatile boolean dropsExpired;
     private final Access access;
-    private final KeyspaceRdbSink value;
-    private final Slice[] touched = new Slice[BATCH];
+    private final KeyspaceRdbSink sink;
+    private final Slice[] prefetchedKeys = new Slice[PREFETCH_BATCH_KEYS];
 
     // The hash and the slot of each key of a part.
     private final long[] hashes = new long[RdbPart.ENTRIES_MAX];
     private final int[] slots = new int[RdbPart.ENTRIES_MAX];
 
-    private long expired;
-    private long empty;
+    private long keysExpired;
+    private long keysEmpty;
 
     // The attributes of the next entry.
     private long expiresAtMs;
@@ -38,9 +38,9 @@ final class RdbPartLoader implements AutoCloseable {
         this.nowMs = nowMs;
         this.dropsExpired = dropsExpired;
         this.access = keyspace.access();
-        this.value = KeyspaceRdbSink.forFile(access);
-        for (int i = 0; i < BATCH; i++) {
-            touched[i] = new Slice();
+        this.sink = KeyspaceRdbSink.forFile(access);
+        for (int i = 0; i < PREFETCH_BATCH_KEYS; i++) {
+            prefetchedKeys[i] = new Slice();
         }
     }
 
@@ -54,96 +54,96 @@ final class RdbPartLoader implements AutoCloseable {
     /// @return how many entries were left out because they had expired
     /// @throws RdbException with the position in the file
     long run(RdbPart part) throws RdbException {
-        var reader = new RdbReader(address + part.from, part.bytes());
+        var reader = new RdbReader(address + part.startPosition, part.bytes());
         int entry = 0;
         try (reader) {
-            for (; entry < part.count(); entry++) {
-                reader.seek(part.key(entry));
-                var key = reader.key();
+            for (; entry < part.entryCount(); entry++) {
+                reader.seek(part.keyOffset(entry));
+                var key = reader.readKey();
                 hashes[entry] = key.hash();
                 slots[entry] = key.slot();
             }
             access.begin(part.database, Access.BEFORE_ALL);
-            expired = 0;
-            empty = 0;
+            keysExpired = 0;
+            keysEmpty = 0;
             int slotEnd = 0;
-            for (entry = 0; entry < part.count(); ) {
-                if (entry % BATCH == 0) {
-                    touch(part, entry, reader);
+            for (entry = 0; entry < part.entryCount(); ) {
+                if (entry % PREFETCH_BATCH_KEYS == 0) {
+                    prefetchKeys(part, entry, reader);
                 }
                 if (entry == slotEnd) {
-                    slotEnd = slotEnd(part, entry);
+                    slotEnd = sameSlotEndIndex(part, entry);
                     access.expect(slotEnd - entry);
                 }
                 int slot = slots[entry];
-                int end = Math.min(slotEnd, entry / BATCH * BATCH + BATCH);
+                int end = Math.min(slotEnd, entry / PREFETCH_BATCH_KEYS * PREFETCH_BATCH_KEYS + PREFETCH_BATCH_KEYS);
                 keyspace.locks().lock(slot);
                 try {
                     for (; entry < end; entry++) {
-                        load(entry, reader);
+                        loadEntry(entry, reader);
                     }
                 } finally {
                     keyspace.locks().unlock(slot);
                 }
             }
         } catch (RdbException e) {
-            throw e.at(part.from + reader.position(), part.from + part.start(entry));
+            throw e.withPosition(part.startPosition + reader.position(), part.startPosition + part.entryOffset(entry));
         }
-        return expired;
+        return keysExpired;
     }
 
     /// How many entries of the last part were left out because they are collections without elements.
-    long empty() {
-        return empty;
+    long keysEmpty() {
+        return keysEmpty;
     }
 
     /// The end index (exclusive) of the run of entries that starts at `first` and is in one slot. Our own files are
     /// ordered by slot.
-    private int slotEnd(RdbPart part, int first) {
+    private int sameSlotEndIndex(RdbPart part, int first) {
         int end = first + 1;
-        while (end < part.count() && slots[end] == slots[first]) {
+        while (end < part.entryCount() && slots[end] == slots[first]) {
             end++;
         }
         return end;
     }
 
-    private void touch(RdbPart part, int first, RdbReader reader) throws RdbException {
+    private void prefetchKeys(RdbPart part, int first, RdbReader reader) throws RdbException {
         int count = 0;
-        for (int entry = first; entry < Math.min(part.count(), first + BATCH); entry++) {
-            reader.seek(part.key(entry));
-            if (reader.isPlain()) {
-                touched[count++].point(key(entry, reader));
+        for (int entry = first; entry < Math.min(part.entryCount(), first + PREFETCH_BATCH_KEYS); entry++) {
+            reader.seek(part.keyOffset(entry));
+            if (reader.isNextStringPlain()) {
+                prefetchedKeys[count++].point(readKey(entry, reader));
             }
         }
-        access.touch(touched, count);
-        reader.seek(part.start(first));
+        access.touch(prefetchedKeys, count);
+        reader.seek(part.entryOffset(first));
     }
 
-    private Slice key(int entry, RdbReader reader) throws RdbException {
-        var key = reader.key();
+    private Slice readKey(int entry, RdbReader reader) throws RdbException {
+        var key = reader.readKey();
         return key.point(key.address(), key.length(), hashes[entry], slots[entry]);
     }
 
-    private void load(int entry, RdbReader reader) throws RdbException {
+    private void loadEntry(int entry, RdbReader reader) throws RdbException {
         expiresAtMs = Strings.NO_EXPIRY;
         idleSeconds = -1;
         frequency = -1;
-        int type = reader.oneByte();
+        int type = reader.readByte();
         while (isAttribute(type)) {
-            attribute(type, reader);
-            type = reader.oneByte();
+            readAttribute(type, reader);
+            type = reader.readByte();
         }
-        var key = key(entry, reader);
+        var key = readKey(entry, reader);
         if (dropsExpired && expiresAtMs != Strings.NO_EXPIRY && expiresAtMs <= nowMs) {
-            reader.value(type, RdbSink.IGNORING);
-            expired++;
+            reader.readValue(type, RdbSink.IGNORING);
+            keysExpired++;
             return;
         }
-        value.begin(key, expiresAtMs);
-        boolean has = reader.value(type, value);
-        value.end();
-        if (!has) {
-            empty++;
+        sink.begin(key, expiresAtMs);
+        boolean hasElements = reader.readValue(type, sink);
+        sink.endValue();
+        if (!hasElements) {
+            keysEmpty++;
             return;
         }
         if (idleSeconds >= 0) {
@@ -167,18 +167,17 @@ final class RdbPartLoader implements AutoCloseable {
         switch (code) {
             case RdbOpcode.EXPIRES_MS -> reader.skip(Long.BYTES);
             case RdbOpcode.EXPIRES_SECONDS -> reader.skip(Integer.BYTES);
-            case RdbOpcode.IDLE -> reader.count();
+            case RdbOpcode.IDLE -> reader.readCount();
             default -> reader.skip(1);
         }
     }
 
-    private void attribute(int code, RdbReader reader) throws RdbException {
+    private void readAttribute(int code, RdbReader reader) throws RdbException {
         switch (code) {
-            case RdbOpcode.EXPIRES_MS -> expiresAtMs = Math.max(Access.BEFORE_ALL + 1, reader.littleEndian());
-            case RdbOpcode.EXPIRES_SECONDS ->
-                expiresAtMs = Math.max(Access.BEFORE_ALL + 1, reader.littleEndianInt() * 1000L);
-            case RdbOpcode.IDLE -> idleSeconds = reader.count();
-            default -> frequency = reader.oneByte();
+            case RdbOpcode.EXPIRES_MS -> expiresAtMs = Math.max(Access.BEFORE_ALL + 1, reader.readLongLE());
+            case RdbOpcode.EXPIRES_SECONDS -> expiresAtMs = Math.max(Access.BEFORE_ALL + 1, reader.readIntLE() * 1000L);
+            case RdbOpcode.IDLE -> idleSeconds = reader.readCount();
+            default -> frequency = reader.readByte();
         }
     }
 

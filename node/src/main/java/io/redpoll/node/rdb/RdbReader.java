@@ -19,7 +19,7 @@ import java.nio.charset.StandardCharsets;
 public final class RdbReader implements AutoCloseable {
     /// If a string claims to be longer than this many times its compressed size, the claim is verified before memory is
     /// allocated for it.
-    private static final int COMPRESSION_BELIEVED = 4;
+    private static final int TRUSTED_RATIO_MAX = 4;
 
     /// A shorter string fits into the margin of the memory ceiling.
     private static final int UNCHECKED_BYTES_MAX = 1 << 20;
@@ -34,51 +34,51 @@ public final class RdbReader implements AutoCloseable {
     private static final int TEXT_BYTES_MAX = 32 << 20;
 
     /// Its bytes, and a string with two bytes for each character.
-    private static final int COPIES_OF_A_TEXT = 3;
+    private static final int HEAP_BYTES_PER_TEXT_BYTE = 3;
 
     /// More than the longest [SavedPosition].
     private static final int AUX_BYTES_MAX = 256 << 10;
 
-    private static final int ENCODED = 3;
+    private static final int SPECIAL_ENCODING_TAG = 3;
 
-    private final long start;
-    private final long end;
-    private final RdbString key = new RdbString();
-    private final RdbString first = new RdbString();
-    private final RdbString second = new RdbString();
-    private final RdbString third = new RdbString();
-    private final RdbString block = new RdbString();
+    private final long startAddress;
+    private final long endAddress;
+    private final RdbString keyBuffer = new RdbString();
+    private final RdbString firstBuffer = new RdbString();
+    private final RdbString secondBuffer = new RdbString();
+    private final RdbString thirdBuffer = new RdbString();
+    private final RdbString blockBuffer = new RdbString();
     private final PackedEntries entries = new PackedEntries();
-    private long at;
-    private boolean isEncoded;
+    private long nextAddress;
+    private boolean isSpecialEncoding;
 
     /// The total decompressed size of the strings that were skipped.
-    private long expanded;
+    private long decompressedSkippedBytes;
 
     public RdbReader(long address, long length) {
-        start = address;
-        at = address;
-        end = address + length;
+        startAddress = address;
+        nextAddress = address;
+        endAddress = address + length;
     }
 
     /// Whether all bytes were read.
     public boolean isAtEnd() {
-        return at == end;
+        return nextAddress == endAddress;
     }
 
     /// Number of bytes that are left.
-    long left() {
-        return end - at;
+    long remainingBytes() {
+        return endAddress - nextAddress;
     }
 
     /// Number of bytes that were read.
     long position() {
-        return at - start;
+        return nextAddress - startAddress;
     }
 
     /// Like [#position()], plus the decompressed size of the strings that were skipped.
-    long expandedPosition() {
-        return position() + expanded;
+    long decompressedPosition() {
+        return position() + decompressedSkippedBytes;
     }
 
     /// Reads a type byte and the value after it.
@@ -86,22 +86,22 @@ public final class RdbReader implements AutoCloseable {
     /// @return false if the value is an empty collection, for which the sink is not called. Redis refuses empty
     ///     collections in DUMP payloads, and skips them in files
     /// @throws RdbException if the bytes are not a value, or if its type is not supported
-    public boolean value(RdbSink sink) throws RdbException {
-        return value(oneByte(), sink);
+    public boolean readValue(RdbSink sink) throws RdbException {
+        return readValue(readByte(), sink);
     }
 
     /// The key of an entry in a file, valid until the next one is read.
-    Slice key() throws RdbException {
-        return string(key);
+    Slice readKey() throws RdbException {
+        return readString(keyBuffer);
     }
 
     /// Reads the value of a type.
     ///
-    /// @return see [#value(RdbSink)]
-    public boolean value(int type, RdbSink sink) throws RdbException {
+    /// @return see [#readValue(RdbSink)]
+    public boolean readValue(int type, RdbSink sink) throws RdbException {
         return switch (type) {
             case RdbType.STRING -> {
-                sink.string(string(first));
+                sink.onString(readString(firstBuffer));
                 yield true;
             }
             case RdbType.LIST,
@@ -109,46 +109,48 @@ public final class RdbReader implements AutoCloseable {
                     RdbType.SORTED_SET,
                     RdbType.SORTED_SET_2,
                     RdbType.HASH,
-                    RdbType.HASH_TIMED_VALKEY -> {
-                long count = count();
+                    RdbType.HASH_WITH_TTL_VALKEY -> {
+                long count = readCount();
                 for (long left = count; left > 0; left--) {
-                    element(type, sink);
+                    readElement(type, sink);
                 }
                 yield count > 0;
             }
-            case RdbType.HASH_TIMED -> {
-                long earliest = littleEndian();
-                long count = count();
+            case RdbType.HASH_WITH_TTL -> {
+                long earliest = readLongLE();
+                long count = readCount();
                 for (long left = count; left > 0; left--) {
-                    long relativeExpiry = count();
-                    var field = string(first);
-                    sink.field(
+                    long relativeExpiry = readCount();
+                    var field = readString(firstBuffer);
+                    sink.onField(
                             field,
-                            string(second),
-                            relativeExpiry == 0 ? Strings.NO_EXPIRY : time(earliest + relativeExpiry - 1));
+                            readString(secondBuffer),
+                            relativeExpiry == 0
+                                    ? Strings.NO_EXPIRY
+                                    : checkedFieldExpiryMs(earliest + relativeExpiry - 1));
                 }
                 yield count > 0;
             }
-            case RdbType.HASH_TIMED_LISTPACK -> {
-                littleEndian(); // the earliest expiry time, which is not needed because each field has its own
-                yield packed(Format.LISTPACK, type, sink);
+            case RdbType.HASH_WITH_TTL_LISTPACK -> {
+                readLongLE(); // the earliest expiry time, which is not needed because each field has its own
+                yield readPackedBlock(Format.LISTPACK, type, sink);
             }
             case RdbType.HASH_LISTPACK, RdbType.SORTED_SET_LISTPACK, RdbType.SET_LISTPACK ->
-                packed(Format.LISTPACK, type, sink);
+                readPackedBlock(Format.LISTPACK, type, sink);
             case RdbType.HASH_ZIPLIST, RdbType.SORTED_SET_ZIPLIST, RdbType.LIST_ZIPLIST ->
-                packed(Format.ZIPLIST, type, sink);
-            case RdbType.HASH_ZIPMAP -> packed(Format.ZIPMAP, type, sink);
-            case RdbType.SET_INTSET -> intset(string(block), sink);
+                readPackedBlock(Format.ZIPLIST, type, sink);
+            case RdbType.HASH_ZIPMAP -> readPackedBlock(Format.ZIPMAP, type, sink);
+            case RdbType.SET_INTSET -> readIntset(readString(blockBuffer), sink);
             case RdbType.LIST_QUICKLIST, RdbType.LIST_QUICKLIST_2 -> {
                 boolean has = false;
-                for (long left = count(); left > 0; left--) {
+                for (long left = readCount(); left > 0; left--) {
                     if (type == RdbType.LIST_QUICKLIST) {
-                        has |= packed(Format.ZIPLIST, type, sink);
-                    } else if (length() == RdbType.NODE_PLAIN) {
-                        sink.element(string(first));
+                        has |= readPackedBlock(Format.ZIPLIST, type, sink);
+                    } else if (readLength() == RdbType.QUICKLIST_NODE_PLAIN) {
+                        sink.onListElement(readString(firstBuffer));
                         has = true;
                     } else {
-                        has |= packed(Format.LISTPACK, type, sink);
+                        has |= readPackedBlock(Format.LISTPACK, type, sink);
                     }
                 }
                 yield has;
@@ -160,7 +162,7 @@ public final class RdbReader implements AutoCloseable {
                 yield true;
             }
             case RdbType.MODULE -> {
-                sink.module(new RdbModuleValue(moduleType(), this, first));
+                sink.module(new RdbModuleValue(readModuleType(), this, firstBuffer));
                 yield true;
             }
             default -> throw new RdbException("values of type " + type + " are not supported");
@@ -168,40 +170,41 @@ public final class RdbReader implements AutoCloseable {
     }
 
     /// Reads an element that consists of separate strings.
-    private void element(int type, RdbSink sink) throws RdbException {
-        var name = string(first);
+    private void readElement(int type, RdbSink sink) throws RdbException {
+        var name = readString(firstBuffer);
         switch (type) {
-            case RdbType.LIST -> sink.element(name);
-            case RdbType.SET -> sink.member(name);
-            case RdbType.SORTED_SET -> sink.scored(name, textScore());
-            case RdbType.SORTED_SET_2 -> sink.scored(name, score(Double.longBitsToDouble(littleEndian())));
-            case RdbType.HASH -> sink.field(name, string(second), Strings.NO_EXPIRY);
+            case RdbType.LIST -> sink.onListElement(name);
+            case RdbType.SET -> sink.onSetMember(name);
+            case RdbType.SORTED_SET -> sink.onSortedSetMember(name, readTextScore());
+            case RdbType.SORTED_SET_2 ->
+                sink.onSortedSetMember(name, requireValidScore(Double.longBitsToDouble(readLongLE())));
+            case RdbType.HASH -> sink.onField(name, readString(secondBuffer), Strings.NO_EXPIRY);
             default -> {
-                var value = string(second);
-                sink.field(name, value, time(littleEndian()));
+                var value = readString(secondBuffer);
+                sink.onField(name, value, checkedFieldExpiryMs(readLongLE()));
             }
         }
     }
 
     /// Reads the elements of a packed block; returns whether there are any.
-    private boolean packed(Format format, int type, RdbSink sink) throws RdbException {
-        entries.open(format, string(block));
+    private boolean readPackedBlock(Format format, int type, RdbSink sink) throws RdbException {
+        entries.open(format, readString(blockBuffer));
         while (entries.hasNext()) {
-            var name = entries.next(first);
+            var name = entries.next(firstBuffer);
             switch (type) {
-                case RdbType.LIST_ZIPLIST, RdbType.LIST_QUICKLIST, RdbType.LIST_QUICKLIST_2 -> sink.element(name);
-                case RdbType.SET_LISTPACK -> sink.member(name);
+                case RdbType.LIST_ZIPLIST, RdbType.LIST_QUICKLIST, RdbType.LIST_QUICKLIST_2 -> sink.onListElement(name);
+                case RdbType.SET_LISTPACK -> sink.onSetMember(name);
                 case RdbType.SORTED_SET_LISTPACK, RdbType.SORTED_SET_ZIPLIST ->
-                    sink.scored(name, number(entries.next(second)));
-                case RdbType.HASH_TIMED_LISTPACK -> {
-                    var value = entries.next(second);
-                    long at = entries.nextNumber(third);
-                    sink.field(name, value, at == 0 ? Strings.NO_EXPIRY : time(at));
+                    sink.onSortedSetMember(name, parseScore(entries.next(secondBuffer)));
+                case RdbType.HASH_WITH_TTL_LISTPACK -> {
+                    var value = entries.next(secondBuffer);
+                    long at = entries.nextNumber(thirdBuffer);
+                    sink.onField(name, value, at == 0 ? Strings.NO_EXPIRY : checkedFieldExpiryMs(at));
                 }
-                default -> sink.field(name, entries.next(second), Strings.NO_EXPIRY);
+                default -> sink.onField(name, entries.next(secondBuffer), Strings.NO_EXPIRY);
             }
         }
-        return entries.read() > 0;
+        return entries.entriesRead() > 0;
     }
 
     /// Skips the value of a type, without checking the content of its strings.
@@ -218,7 +221,7 @@ public final class RdbReader implements AutoCloseable {
                     RdbType.SET_LISTPACK,
                     RdbType.SET_INTSET,
                     RdbType.LIST_ZIPLIST -> skipString();
-            case RdbType.HASH_TIMED_LISTPACK -> {
+            case RdbType.HASH_WITH_TTL_LISTPACK -> {
                 skip(Long.BYTES);
                 skipString();
             }
@@ -229,39 +232,39 @@ public final class RdbReader implements AutoCloseable {
                     RdbType.SORTED_SET,
                     RdbType.SORTED_SET_2,
                     RdbType.HASH,
-                    RdbType.HASH_TIMED_VALKEY,
-                    RdbType.HASH_TIMED -> {
-                if (type == RdbType.HASH_TIMED) {
+                    RdbType.HASH_WITH_TTL_VALKEY,
+                    RdbType.HASH_WITH_TTL -> {
+                if (type == RdbType.HASH_WITH_TTL) {
                     skip(Long.BYTES);
                 }
-                for (long left = count(); left > 0; left--) {
+                for (long left = readCount(); left > 0; left--) {
                     skipElement(type);
                 }
             }
             case RdbType.STREAM, RdbType.STREAM_2, RdbType.STREAM_3, RdbType.STREAM_4 ->
                 RdbStreamReader.skip(type, this);
             case RdbType.MODULE -> {
-                moduleType();
+                readModuleType();
                 skipModuleData();
             }
-            default -> value(type, RdbSink.IGNORING); // which throws an exception with the reason
+            default -> readValue(type, RdbSink.IGNORING); // which throws an exception with the reason
         }
     }
 
     private void skipElement(int type) throws RdbException {
-        if (type == RdbType.LIST_QUICKLIST_2 || type == RdbType.HASH_TIMED) {
-            length();
+        if (type == RdbType.LIST_QUICKLIST_2 || type == RdbType.HASH_WITH_TTL) {
+            readLength();
         }
         skipString();
         switch (type) {
-            case RdbType.HASH, RdbType.HASH_TIMED -> skipString();
-            case RdbType.HASH_TIMED_VALKEY -> {
+            case RdbType.HASH, RdbType.HASH_WITH_TTL -> skipString();
+            case RdbType.HASH_WITH_TTL_VALKEY -> {
                 skipString();
                 skip(Long.BYTES);
             }
             case RdbType.SORTED_SET_2 -> skip(Double.BYTES);
             case RdbType.SORTED_SET -> {
-                int length = oneByte();
+                int length = readByte();
                 skip(length < SCORE_NOT_A_NUMBER ? length : 0);
             }
             default -> {}
@@ -272,34 +275,34 @@ public final class RdbReader implements AutoCloseable {
     /// of the reader.
     ///
     /// @throws RdbException if the value does not end within the bytes
-    public long expandedBytes() throws RdbException {
-        long here = at;
-        expanded = 0;
-        skipValue(oneByte());
-        long bytes = at - here + expanded;
-        at = here;
+    public long decompressedValueBytes() throws RdbException {
+        long here = nextAddress;
+        decompressedSkippedBytes = 0;
+        skipValue(readByte());
+        long bytes = nextAddress - here + decompressedSkippedBytes;
+        nextAddress = here;
         return bytes;
     }
 
     /// The decompressed size of the next string; 0 if it is not compressed. Does not change the position of the reader.
-    public long expandedStringBytes() throws RdbException {
-        long here = at;
-        expanded = 0;
+    public long decompressedStringBytes() throws RdbException {
+        long here = nextAddress;
+        decompressedSkippedBytes = 0;
         skipString();
-        at = here;
-        return expanded;
+        nextAddress = here;
+        return decompressedSkippedBytes;
     }
 
     /// Reads the id of a [module's data][RdbModules], and returns its name.
-    String moduleName() throws RdbException {
-        return RdbModules.name(length());
+    String readModuleName() throws RdbException {
+        return RdbModules.typeName(readLength());
     }
 
-    private ModuleType moduleType() throws RdbException {
-        long id = length();
-        var type = RdbModules.type(id);
+    private ModuleType readModuleType() throws RdbException {
+        long id = readLength();
+        var type = RdbModules.findType(id);
         if (type == null) {
-            throw RdbModules.unsupported(id);
+            throw RdbModules.unsupportedTypeError(id);
         }
         return type;
     }
@@ -307,34 +310,34 @@ public final class RdbReader implements AutoCloseable {
     /// Whether the next value, which has this type, belongs to a module type that the node lacks. Does not change the
     /// position of the reader.
     boolean isUnsupportedModule(int type) throws RdbException {
-        long here = at;
-        boolean isUnsupported = type == RdbType.MODULE && RdbModules.type(length()) == null;
-        at = here;
+        long here = nextAddress;
+        boolean isUnsupported = type == RdbType.MODULE && RdbModules.findType(readLength()) == null;
+        nextAddress = here;
         return isUnsupported;
     }
 
     /// Skips the items after the id of a module's data.
     void skipModuleData() throws RdbException {
-        for (long kind = count(); kind != RdbModules.END; kind = count()) {
+        for (long kind = readCount(); kind != RdbModules.END; kind = readCount()) {
             switch ((int) Math.min(kind, Integer.MAX_VALUE)) {
-                case RdbModules.SIGNED, RdbModules.UNSIGNED -> length();
+                case RdbModules.SIGNED, RdbModules.UNSIGNED -> readLength();
                 case RdbModules.FLOAT -> skip(Float.BYTES);
                 case RdbModules.DOUBLE -> skip(Double.BYTES);
                 case RdbModules.STRING -> skipString();
-                default -> throw new RdbException(RdbModules.DAMAGED);
+                default -> throw new RdbException(RdbModules.DAMAGED_MESSAGE);
             }
         }
     }
 
     /// The expiry time of a field. Valkey allows later ones than Redis.
-    private static long time(long ms) throws RdbException {
+    private static long checkedFieldExpiryMs(long ms) throws RdbException {
         if (ms <= 0 && ms != Strings.NO_EXPIRY) {
             throw new RdbException("a time is invalid");
         }
         return Math.min(ms, Hashes.EXPIRY_MAX_MS);
     }
 
-    private boolean intset(Slice numbers, RdbSink sink) throws RdbException {
+    private boolean readIntset(Slice numbers, RdbSink sink) throws RdbException {
         int width = numbers.length() < 8 ? 0 : Memory.getInt(numbers.address());
         long count = numbers.length() < 8 ? 0 : Memory.getInt(numbers.address() + 4) & 0xffff_ffffL;
         if ((width != 2 && width != 4 && width != 8) || count * width != numbers.length() - 8) {
@@ -343,69 +346,69 @@ public final class RdbReader implements AutoCloseable {
         long numbersEnd = numbers.address() + numbers.length();
         for (long each = numbers.address() + 8; each < numbersEnd; each += width) {
             long number = width == 2 ? Memory.getShort(each) : width == 4 ? Memory.getInt(each) : Memory.getLong(each);
-            sink.member(first.of(number));
+            sink.onSetMember(firstBuffer.of(number));
         }
         return count > 0;
     }
 
     /// Reads a number of elements, and checks that there are enough bytes for them.
-    long count() throws RdbException {
-        long count = length();
-        if (isEncoded || count < 0) {
+    long readCount() throws RdbException {
+        long count = readLength();
+        if (isSpecialEncoding || count < 0) {
             throw new RdbException("a length is invalid");
         }
         return count;
     }
 
     /// Skips the next `count` bytes, after checking that they exist.
-    private long pass(long count) throws RdbException {
-        if (count < 0 || count > end - at) {
+    private long consumeBytes(long count) throws RdbException {
+        if (count < 0 || count > endAddress - nextAddress) {
             throw new RdbException("it ends too early");
         }
-        long here = at;
-        at += count;
+        long here = nextAddress;
+        nextAddress += count;
         return here;
     }
 
     /// Moves to a position.
     void seek(long position) {
-        at = start + position;
+        nextAddress = startAddress + position;
     }
 
     void skip(long count) throws RdbException {
-        pass(count);
+        consumeBytes(count);
     }
 
-    public int oneByte() throws RdbException {
-        return Memory.getByte(pass(1)) & 0xff;
+    public int readByte() throws RdbException {
+        return Memory.getByte(consumeBytes(1)) & 0xff;
     }
 
     /// Reads a little-endian integer of four bytes.
-    int littleEndianInt() throws RdbException {
-        return Memory.getInt(pass(4));
+    int readIntLE() throws RdbException {
+        return Memory.getInt(consumeBytes(4));
     }
 
     /// Reads a little-endian integer of eight bytes.
-    long littleEndian() throws RdbException {
-        return Memory.getLong(pass(8));
+    long readLongLE() throws RdbException {
+        return Memory.getLong(consumeBytes(8));
     }
 
-    long length() throws RdbException {
-        int lead = oneByte();
-        isEncoded = false;
+    long readLength() throws RdbException {
+        int lead = readByte();
+        isSpecialEncoding = false;
         return switch (lead >>> 6) {
             case 0 -> lead;
-            case 1 -> ((lead & 63L) << 8) | oneByte();
-            case ENCODED -> {
-                isEncoded = true;
+            case 1 -> ((lead & 63L) << 8) | readByte();
+            case SPECIAL_ENCODING_TAG -> {
+                isSpecialEncoding = true;
                 yield lead & 63;
             }
             default -> {
                 if (lead == 0x80) {
-                    yield Integer.reverseBytes(littleEndianInt()) & 0xffff_ffffL;
+                    yield Integer.reverseBytes(readIntLE()) & 0xffff_ffffL;
                 }
                 if (lead == 0x81) {
-                    yield Long.reverseBytes(littleEndian());
+                    yield Long.reverseBytes(readLongLE());
                 }
                 throw new RdbException("a length is invalid");
             }
@@ -413,65 +416,66 @@ public final class RdbReader implements AutoCloseable {
     }
 
     /// Reads the name or the value of an AUX field. Returns an empty text if it is longer than any that is used here.
-    String auxText() throws RdbException {
-        long first = at;
-        long before = expandedPosition();
+    String readAuxText() throws RdbException {
+        long first = nextAddress;
+        long before = decompressedPosition();
         skipString();
-        if (expandedPosition() - before > AUX_BYTES_MAX) {
+        if (decompressedPosition() - before > AUX_BYTES_MAX) {
             return "";
         }
-        at = first;
-        return new String(string(second).toBytes(AUX_BYTES_MAX), StandardCharsets.UTF_8);
+        nextAddress = first;
+        return new String(readString(secondBuffer).toBytes(AUX_BYTES_MAX), StandardCharsets.UTF_8);
     }
 
     /// Reads the source of a function library, and copies it to the heap.
-    byte[] text() throws RdbException {
-        var text = string(second);
+    byte[] readLibrarySource() throws RdbException {
+        var text = readString(secondBuffer);
         if (text.length() > TEXT_BYTES_MAX) {
             throw new RdbException("a library of functions is longer than " + TEXT_BYTES_MAX + " bytes");
         }
-        if (text.length() > UNCHECKED_BYTES_MAX && !MeasuredHeap.hasRoom((long) COPIES_OF_A_TEXT * text.length())) {
+        if (text.length() > UNCHECKED_BYTES_MAX
+                && !MeasuredHeap.hasRoom((long) HEAP_BYTES_PER_TEXT_BYTE * text.length())) {
             throw new RdbException("a library of functions is too long for the heap");
         }
         return text.toBytes(TEXT_BYTES_MAX);
     }
 
-    public Slice string(RdbString into) throws RdbException {
-        long length = length();
-        if (!isEncoded) {
+    public Slice readString(RdbString into) throws RdbException {
+        long length = readLength();
+        if (!isSpecialEncoding) {
             requireStorable(length);
-            return into.of(pass(length), (int) length);
+            return into.of(consumeBytes(length), (int) length);
         }
         return switch ((int) length) {
-            case 0 -> into.of((byte) oneByte());
-            case 1 -> into.of(Memory.getShort(pass(2)));
-            case 2 -> into.of(littleEndianInt());
-            case 3 -> compressed(into);
+            case 0 -> into.of((byte) readByte());
+            case 1 -> into.of(Memory.getShort(consumeBytes(2)));
+            case 2 -> into.of(readIntLE());
+            case 3 -> readCompressedString(into);
             default -> throw new RdbException("a string is encoded in an unknown way");
         };
     }
 
     /// Skips a string.
     void skipString() throws RdbException {
-        long length = length();
-        if (!isEncoded) {
-            pass(length);
+        long length = readLength();
+        if (!isSpecialEncoding) {
+            consumeBytes(length);
             return;
         }
         switch ((int) length) {
-            case 0, 1, 2 -> pass(1L << length);
+            case 0, 1, 2 -> consumeBytes(1L << length);
             case 3 -> {
-                long packed = length();
-                expanded += Math.clamp(length(), 0, Slice.VALUE_BYTES_MAX);
-                pass(packed);
+                long packed = readLength();
+                decompressedSkippedBytes += Math.clamp(readLength(), 0, Slice.VALUE_BYTES_MAX);
+                consumeBytes(packed);
             }
             default -> throw new RdbException("a string is encoded in an unknown way");
         }
     }
 
     /// Whether the next string is stored as plain bytes, so that it can be read in place.
-    boolean isPlain() {
-        return at < end && (Memory.getByte(at) & 0xff) >>> 6 != ENCODED;
+    boolean isNextStringPlain() {
+        return nextAddress < endAddress && (Memory.getByte(nextAddress) & 0xff) >>> 6 != SPECIAL_ENCODING_TAG;
     }
 
     private static void requireStorable(long length) throws RdbException {
@@ -480,34 +484,34 @@ public final class RdbReader implements AutoCloseable {
         }
     }
 
-    private Slice compressed(RdbString into) throws RdbException {
-        long packed = length();
-        long length = length();
+    private Slice readCompressedString(RdbString into) throws RdbException {
+        long packed = readLength();
+        long length = readLength();
         requireStorable(length);
-        long from = pass(packed);
-        if (length > packed * COMPRESSION_BELIEVED && length != Lzf.expandedLength(from, packed)) {
+        long from = consumeBytes(packed);
+        if (length > packed * TRUSTED_RATIO_MAX && length != Lzf.decompressedLength(from, packed)) {
             throw new RdbException("a compressed string is damaged");
         }
         boolean fits = length <= UNCHECKED_BYTES_MAX || !MemoryCeiling.isAboveLimitWith(length);
-        var room = fits ? into.room((int) length) : into.roomInSwap((int) length);
-        if (!Lzf.expand(from, packed, room.address(), length)) {
+        var room = fits ? into.reserve((int) length) : into.reserveInSwap((int) length);
+        if (!Lzf.decompress(from, packed, room.address(), length)) {
             throw new RdbException("a compressed string is damaged");
         }
         return room;
     }
 
     /// Reads a score in the format of files before version 8: a length and a text, or 253 to 255 for special values.
-    private double textScore() throws RdbException {
-        int length = oneByte();
+    private double readTextScore() throws RdbException {
+        int length = readByte();
         return switch (length) {
             case SCORE_NOT_A_NUMBER -> throw new RdbException("a score is not a number");
             case 254 -> Double.POSITIVE_INFINITY;
             case 255 -> Double.NEGATIVE_INFINITY;
-            default -> number(second.of(pass(length), length));
+            default -> parseScore(secondBuffer.of(consumeBytes(length), length));
         };
     }
 
-    private static double number(Slice text) throws RdbException {
+    private static double parseScore(Slice text) throws RdbException {
         if (text.isLong()) {
             return text.toLong();
         }
@@ -520,7 +524,7 @@ public final class RdbReader implements AutoCloseable {
             case "-inf" -> Double.NEGATIVE_INFINITY;
             default -> {
                 try {
-                    yield score(Double.parseDouble(score));
+                    yield requireValidScore(Double.parseDouble(score));
                 } catch (NumberFormatException e) {
                     throw new RdbException("a score is not a number");
                 }
@@ -528,7 +532,7 @@ public final class RdbReader implements AutoCloseable {
         };
     }
 
-    private static double score(double value) throws RdbException {
+    private static double requireValidScore(double value) throws RdbException {
         if (Double.isNaN(value)) {
             throw new RdbException("a score is not a number");
         }
@@ -537,10 +541,10 @@ public final class RdbReader implements AutoCloseable {
 
     @Override
     public void close() {
-        key.close();
-        first.close();
-        second.close();
-        third.close();
-        block.close();
+        keyBuffer.close();
+        firstBuffer.close();
+        secondBuffer.close();
+        thirdBuffer.close();
+        blockBuffer.close();
     }
 }

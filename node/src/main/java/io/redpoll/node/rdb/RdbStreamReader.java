@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// Entries, pending entries, groups, consumers and producers must be in order, as Redis writes them. That makes it
 /// possible to detect duplicates.
 final class RdbStreamReader implements AutoCloseable {
-    private static final int DELETED = 1;
-    private static final int SAME_FIELDS = 2;
+    private static final int FLAG_DELETED = 1;
+    private static final int FLAG_SAME_FIELDS = 2;
     private static final int ID_BYTES = 16;
 
     /// The maximum for both limits on producer ids (how many seconds and how many ids are kept). It is the number of
@@ -29,188 +29,190 @@ final class RdbStreamReader implements AutoCloseable {
     private static final int PRODUCER_IDS_MAX = 10_000;
 
     private final int type;
-    private final RdbReader from;
+    private final RdbReader reader;
     private final RdbSink sink;
-    private final RdbString block = new RdbString();
-    private final RdbString text = new RdbString();
+    private final RdbString blockBuffer = new RdbString();
+    private final RdbString stringBuffer = new RdbString();
     private final Names groupNames = new Names();
     private final Names consumerNames = new Names();
     private final PackedEntries chunk = new PackedEntries();
-    private final Words words = new Words();
-    private final PendingTable pending;
+    private final Words entryWords = new Words();
+    private final PendingTable pendingTable;
 
-    private StreamId last = StreamId.MIN;
-    private long count;
+    private StreamId lastId = StreamId.MIN;
+    private long entryCount;
 
-    RdbStreamReader(int type, RdbReader from, RdbSink sink) {
+    RdbStreamReader(int type, RdbReader reader, RdbSink sink) {
         this.type = type;
-        this.from = from;
+        this.reader = reader;
         this.sink = sink;
-        this.pending = new PendingTable(from);
+        this.pendingTable = new PendingTable(reader);
     }
 
     void read() throws RdbException {
-        for (long left = from.count(); left > 0; left--) {
-            var id = id(from.string(text));
-            chunk.open(Format.LISTPACK, from.string(block));
-            chunk(id);
+        for (long left = reader.readCount(); left > 0; left--) {
+            var id = decodeId(reader.readString(stringBuffer));
+            chunk.open(Format.LISTPACK, reader.readString(blockBuffer));
+            readChunk(id);
         }
-        long length = from.length();
-        var greatest = lengths();
+        long length = reader.readLength();
+        var greatest = readLengthEncodedId();
         var deleted = StreamId.MIN;
         long added = length;
-        boolean knowsReads = type != RdbType.STREAM;
-        if (knowsReads) {
-            lengths(); // the first id, which follows from the entries
-            deleted = lengths();
-            added = from.length();
+        boolean hasEntriesRead = type != RdbType.STREAM;
+        if (hasEntriesRead) {
+            readLengthEncodedId(); // the first id, which follows from the entries
+            deleted = readLengthEncodedId();
+            added = reader.readLength();
         }
-        if (count != length || last.isAfter(greatest)) {
-            throw damaged();
+        if (entryCount != length || lastId.isAfter(greatest)) {
+            throw damagedError();
         }
         // Redis writes and reads values that XSETID refuses, but replicas get a stream as commands.
-        sink.stream(deleted.isAfter(greatest) ? deleted : greatest, deleted, Math.max(added, length), knowsReads);
-        for (long left = from.count(); left > 0; left--) {
-            group(knowsReads);
+        sink.onStreamMetadata(
+                deleted.isAfter(greatest) ? deleted : greatest, deleted, Math.max(added, length), hasEntriesRead);
+        for (long left = reader.readCount(); left > 0; left--) {
+            readGroup(hasEntriesRead);
         }
         if (type == RdbType.STREAM_4) {
-            producers();
+            readProducers();
         }
     }
 
     /// Reads the idempotent producers. The counters follow the ids in the file, so the sink gets them in a second call
     /// at the end.
-    private void producers() throws RdbException {
-        int seconds = limit();
-        int idsMax = Math.min(limit(), PRODUCER_IDS_MAX);
-        sink.producers(seconds, idsMax, 0, 0);
+    private void readProducers() throws RdbException {
+        int seconds = readProducerLimit();
+        int idsMax = Math.min(readProducerLimit(), PRODUCER_IDS_MAX);
+        sink.onProducerSettings(seconds, idsMax, 0, 0);
         groupNames.begin();
-        for (long producers = from.count(); producers > 0; producers--) {
-            producer();
+        for (long producers = reader.readCount(); producers > 0; producers--) {
+            readProducer();
         }
-        long added = from.length();
-        sink.producers(seconds, idsMax, added, from.length());
+        long added = reader.readLength();
+        sink.onProducerSettings(seconds, idsMax, added, reader.readLength());
     }
 
-    private void producer() throws RdbException {
-        var name = groupNames.next(from);
-        long count = from.count();
+    private void readProducer() throws RdbException {
+        var name = groupNames.readNext(reader);
+        long count = reader.readCount();
         if (count == 0) {
             return;
         }
-        sink.producer(name);
+        sink.onProducer(name);
         for (long left = count; left > 0; left--) {
-            var id = from.string(text);
+            var id = reader.readString(stringBuffer);
             if (name.isEmpty() || id.isEmpty()) {
-                throw damaged();
+                throw damagedError();
             }
-            sink.producerId(id, lengths());
+            sink.onProducerId(id, readLengthEncodedId());
         }
-        sink.endProducer();
+        sink.onProducerEnd();
     }
 
-    private int limit() throws RdbException {
-        long limit = from.length();
+    private int readProducerLimit() throws RdbException {
+        long limit = reader.readLength();
         if (limit < 1 || limit > PRODUCER_LIMIT_MAX) {
-            throw damaged();
+            throw damagedError();
         }
         return (int) limit;
     }
 
     /// Skips a stream, without checking the content of its strings.
-    static void skip(int type, RdbReader from) throws RdbException {
-        for (long left = from.count(); left > 0; left--) {
-            from.skipString();
-            from.skipString();
+    static void skip(int type, RdbReader reader) throws RdbException {
+        for (long left = reader.readCount(); left > 0; left--) {
+            reader.skipString();
+            reader.skipString();
         }
-        skipLengths(type == RdbType.STREAM ? 3 : 8, from);
-        for (long left = from.count(); left > 0; left--) {
-            from.skipString();
-            skipLengths(type == RdbType.STREAM ? 2 : 3, from);
-            for (long pending = from.count(); pending > 0; pending--) {
-                from.skip(ID_BYTES + Long.BYTES);
-                from.length();
+        skipLengths(type == RdbType.STREAM ? 3 : 8, reader);
+        for (long left = reader.readCount(); left > 0; left--) {
+            reader.skipString();
+            skipLengths(type == RdbType.STREAM ? 2 : 3, reader);
+            for (long pending = reader.readCount(); pending > 0; pending--) {
+                reader.skip(ID_BYTES + Long.BYTES);
+                reader.readLength();
             }
-            for (long consumers = from.count(); consumers > 0; consumers--) {
-                from.skipString();
-                from.skip(hasActiveTime(type) ? 2 * Long.BYTES : Long.BYTES);
-                for (long pending = from.count(); pending > 0; pending--) {
-                    from.skip(ID_BYTES);
+            for (long consumers = reader.readCount(); consumers > 0; consumers--) {
+                reader.skipString();
+                reader.skip(hasActiveTime(type) ? 2 * Long.BYTES : Long.BYTES);
+                for (long pending = reader.readCount(); pending > 0; pending--) {
+                    reader.skip(ID_BYTES);
                 }
             }
         }
         if (type == RdbType.STREAM_4) {
-            skipProducers(from);
+            skipProducers(reader);
         }
     }
 
     /// Skips the data after the groups in files of Redis 8.6.
-    private static void skipProducers(RdbReader from) throws RdbException {
-        skipLengths(2, from);
-        for (long producers = from.count(); producers > 0; producers--) {
-            from.skipString();
-            for (long ids = from.count(); ids > 0; ids--) {
-                from.skipString();
-                skipLengths(2, from);
+    private static void skipProducers(RdbReader reader) throws RdbException {
+        skipLengths(2, reader);
+        for (long producers = reader.readCount(); producers > 0; producers--) {
+            reader.skipString();
+            for (long ids = reader.readCount(); ids > 0; ids--) {
+                reader.skipString();
+                skipLengths(2, reader);
             }
         }
-        skipLengths(2, from);
+        skipLengths(2, reader);
     }
 
     private static boolean hasActiveTime(int type) {
         return type == RdbType.STREAM_3 || type == RdbType.STREAM_4;
     }
 
-    private static void skipLengths(int count, RdbReader from) throws RdbException {
+    private static void skipLengths(int count, RdbReader reader) throws RdbException {
         for (int i = 0; i < count; i++) {
-            from.length();
+            reader.readLength();
         }
     }
 
-    private void chunk(StreamId first) throws RdbException {
-        chunk.nextNumber(text);
-        chunk.nextNumber(text);
-        int names = pairs();
-        words.names.open(chunk);
+    private void readChunk(StreamId first) throws RdbException {
+        chunk.nextNumber(stringBuffer);
+        chunk.nextNumber(stringBuffer);
+        int names = readFieldCount();
+        entryWords.names.open(chunk);
         for (int i = 0; i < names; i++) {
-            chunk.next(text);
+            chunk.next(stringBuffer);
         }
-        if (chunk.nextNumber(text) != 0) {
-            throw damaged();
+        if (chunk.nextNumber(stringBuffer) != 0) {
+            throw damagedError();
         }
-        sink.chunk(new SharedNames(index -> words.names.at(index / 2), names));
+        sink.onStreamChunk(new SharedNames(index -> entryWords.names.at(index / 2), names));
         while (chunk.hasNext()) {
-            long flags = chunk.nextNumber(text);
-            var id = new StreamId(first.ms() + chunk.nextNumber(text), first.seq() + chunk.nextNumber(text));
-            boolean isSame = (flags & SAME_FIELDS) != 0;
-            int pairs = isSame ? names : pairs();
-            words.open(chunk, isSame);
+            long flags = chunk.nextNumber(stringBuffer);
+            var id = new StreamId(
+                    first.ms() + chunk.nextNumber(stringBuffer), first.seq() + chunk.nextNumber(stringBuffer));
+            boolean isSame = (flags & FLAG_SAME_FIELDS) != 0;
+            int pairs = isSame ? names : readFieldCount();
+            entryWords.open(chunk, isSame);
             for (int i = 0; i < (isSame ? pairs : 2 * pairs); i++) {
-                chunk.next(text);
+                chunk.next(stringBuffer);
             }
-            chunk.nextNumber(text);
-            if ((flags & DELETED) == 0) {
-                entry(id, pairs);
+            chunk.nextNumber(stringBuffer);
+            if ((flags & FLAG_DELETED) == 0) {
+                emitEntry(id, pairs);
             }
         }
     }
 
     /// Reads the number of fields of an entry, and checks that it is in range.
-    private int pairs() throws RdbException {
-        long pairs = chunk.nextNumber(text);
+    private int readFieldCount() throws RdbException {
+        long pairs = chunk.nextNumber(stringBuffer);
         if (pairs < 1 || pairs > Slice.VALUE_BYTES_MAX / 2) {
-            throw damaged();
+            throw damagedError();
         }
         return (int) pairs;
     }
 
-    private void entry(StreamId id, int pairs) throws RdbException {
-        if (!id.isAfter(last) || !Streams.isStorable(words, 0, pairs)) {
-            throw damaged();
+    private void emitEntry(StreamId id, int pairs) throws RdbException {
+        if (!id.isAfter(lastId) || !Streams.isStorable(entryWords, 0, pairs)) {
+            throw damagedError();
         }
-        last = id;
-        count++;
-        sink.entry(id, words, pairs);
+        lastId = id;
+        entryCount++;
+        sink.onStreamEntry(id, entryWords, pairs);
     }
 
     /// Returns the names and values of an entry, alternating, by index. They are decoded again at each use, so this is
@@ -218,18 +220,18 @@ final class RdbStreamReader implements AutoCloseable {
     private static final class Words implements IntFunction<Slice> {
         private final Walk names = new Walk();
         private final Walk values = new Walk();
-        private boolean isSame;
+        private boolean usesSharedNames;
 
         /// @param hasSameFields whether the names are those of the chunk's first entry, so that only the
         /// values follow
         void open(PackedEntries at, boolean hasSameFields) {
-            isSame = hasSameFields;
+            usesSharedNames = hasSameFields;
             values.open(at);
         }
 
         @Override
         public Slice apply(int index) {
-            if (!isSame) {
+            if (!usesSharedNames) {
                 return values.at(index);
             }
             return (index % 2 == 0 ? names : values).at(index / 2);
@@ -239,7 +241,7 @@ final class RdbStreamReader implements AutoCloseable {
     /// Reads the entries of a chunk a second time, by index, counted from a given entry.
     private static final class Walk {
         private final PackedEntries entries = new PackedEntries();
-        private final RdbString shown = new RdbString();
+        private final RdbString stringBuffer = new RdbString();
         private Slice current = new Slice();
 
         void open(PackedEntries at) {
@@ -248,11 +250,11 @@ final class RdbStreamReader implements AutoCloseable {
 
         Slice at(int index) {
             try {
-                if (index < entries.read() - 1) {
+                if (index < entries.entriesRead() - 1) {
                     entries.restart();
                 }
-                while (entries.read() <= index) {
-                    current = entries.next(shown);
+                while (entries.entriesRead() <= index) {
+                    current = entries.next(stringBuffer);
                 }
                 return current;
             } catch (RdbException e) {
@@ -261,87 +263,89 @@ final class RdbStreamReader implements AutoCloseable {
         }
     }
 
-    private void group(boolean knowsReads) throws RdbException {
-        var name = groupNames.next(from);
-        var delivered = lengths();
-        long read = knowsReads ? from.length() : StreamGroup.UNKNOWN;
-        sink.group(name, delivered, Math.max(read, StreamGroup.UNKNOWN)); // lower after an overflow
-        if (!pending.readList()) {
-            throw damaged();
+    private void readGroup(boolean hasEntriesRead) throws RdbException {
+        var name = groupNames.readNext(reader);
+        var delivered = readLengthEncodedId();
+        long read = hasEntriesRead ? reader.readLength() : StreamGroup.UNKNOWN;
+        sink.onConsumerGroup(name, delivered, Math.max(read, StreamGroup.UNKNOWN)); // lower after an overflow
+        if (!pendingTable.readList()) {
+            throw damagedError();
         }
         consumerNames.begin();
-        for (long left = from.count(); left > 0; left--) {
-            var consumer = consumerNames.next(from);
-            long seenMs = from.littleEndian();
-            sink.consumer(consumer, seenMs, hasActiveTime(type) ? from.littleEndian() : seenMs);
-            for (long own = from.count(); own > 0; own--) {
-                var id = pending.readId();
-                if (!pending.take(id)) {
-                    throw damaged();
+        for (long left = reader.readCount(); left > 0; left--) {
+            var consumer = consumerNames.readNext(reader);
+            long seenMs = reader.readLongLE();
+            sink.onConsumer(consumer, seenMs, hasActiveTime(type) ? reader.readLongLE() : seenMs);
+            for (long own = reader.readCount(); own > 0; own--) {
+                var id = pendingTable.readId();
+                if (!pendingTable.assignEntry(id)) {
+                    throw damagedError();
                 }
-                sink.pending(id, pending.deliveredMs(), pending.deliveries());
+                sink.onPendingEntry(id, pendingTable.deliveredMs(), pendingTable.deliveries());
             }
         }
-        if (!pending.isAllTaken()) {
-            throw damaged();
+        if (!pendingTable.isAllAssigned()) {
+            throw damagedError();
         }
     }
 
     /// Checks that names are in ascending order.
     private static final class Names implements AutoCloseable {
-        private RdbString current = new RdbString();
-        private RdbString other = new RdbString();
-        private @Nullable Slice last;
+        private RdbString currentBuffer = new RdbString();
+        private RdbString previousBuffer = new RdbString();
+        private @Nullable Slice previousName;
 
         void begin() {
-            last = null;
+            previousName = null;
         }
 
-        Slice next(RdbReader from) throws RdbException {
-            var name = from.string(current);
-            if (last != null && Memory.compare(last.address(), last.length(), name.address(), name.length()) >= 0) {
-                throw damaged();
+        Slice readNext(RdbReader reader) throws RdbException {
+            var name = reader.readString(currentBuffer);
+            if (previousName != null
+                    && Memory.compare(previousName.address(), previousName.length(), name.address(), name.length())
+                            >= 0) {
+                throw damagedError();
             }
-            last = name;
-            var free = other;
-            other = current;
-            current = free;
+            previousName = name;
+            var free = previousBuffer;
+            previousBuffer = currentBuffer;
+            currentBuffer = free;
             return name;
         }
 
         @Override
         public void close() {
-            current.close();
-            other.close();
+            currentBuffer.close();
+            previousBuffer.close();
         }
     }
 
-    private StreamId lengths() throws RdbException {
-        long ms = from.length();
-        return new StreamId(ms, from.length());
+    private StreamId readLengthEncodedId() throws RdbException {
+        long ms = reader.readLength();
+        return new StreamId(ms, reader.readLength());
     }
 
-    private static StreamId id(Slice bytes) throws RdbException {
+    private static StreamId decodeId(Slice bytes) throws RdbException {
         if (bytes.length() != ID_BYTES) {
-            throw damaged();
+            throw damagedError();
         }
         return new StreamId(
                 Long.reverseBytes(Memory.getLong(bytes.address())),
                 Long.reverseBytes(Memory.getLong(bytes.address() + 8)));
     }
 
-    private static RdbException damaged() {
+    private static RdbException damagedError() {
         return new RdbException("a stream is damaged");
     }
 
     @Override
     public void close() {
-        block.close();
-        text.close();
-        words.names.shown.close();
-        words.values.shown.close();
+        blockBuffer.close();
+        stringBuffer.close();
+        entryWords.names.stringBuffer.close();
+        entryWords.values.stringBuffer.close();
         groupNames.close();
         consumerNames.close();
-        pending.close();
+        pendingTable.close();
     }
 }

@@ -27,21 +27,21 @@ final class RdbStreams {
     private RdbStreams() {}
 
     static void write(StreamContent stream, RdbWriter to) {
-        var producers = to.version().knowsProducers() ? stream.producers() : null;
-        boolean knowsActivity = producers != null || to.version().knowsActivity();
-        to.type(producers != null ? RdbType.STREAM_4 : knowsActivity ? RdbType.STREAM_3 : RdbType.STREAM_2);
-        to.length(stream.chunks());
+        var producers = to.version().storesProducerIds() ? stream.producers() : null;
+        boolean knowsActivity = producers != null || to.version().storesConsumerActiveTime();
+        to.writeTypeAndKey(producers != null ? RdbType.STREAM_4 : knowsActivity ? RdbType.STREAM_3 : RdbType.STREAM_2);
+        to.writeLength(stream.chunks());
         stream.forEachChunk((ms, seq, packed) -> {
-            to.length(ID_BYTES);
-            id(ms, seq, to);
-            to.blob(packed);
+            to.writeLength(ID_BYTES);
+            writeRawId(ms, seq, to);
+            to.writeBlob(packed);
         });
-        to.length(stream.length());
-        lengths(stream.last(), to);
-        lengths(stream.first(), to);
-        lengths(stream.deleted(), to);
-        to.length(stream.added());
-        to.length(stream.groups());
+        to.writeLength(stream.length());
+        writeLengthEncodedId(stream.last(), to);
+        writeLengthEncodedId(stream.first(), to);
+        writeLengthEncodedId(stream.deleted(), to);
+        to.writeLength(stream.added());
+        to.writeLength(stream.groups());
         for (int i = 0; i < stream.groups(); i++) {
             write(stream.group(i), knowsActivity, to);
         }
@@ -51,53 +51,53 @@ final class RdbStreams {
     }
 
     private static void write(StreamProducers producers, RdbWriter to) {
-        to.length(producers.seconds());
-        to.length(producers.idsMax());
-        to.length(producers.count());
+        to.writeLength(producers.seconds());
+        to.writeLength(producers.idsMax());
+        to.writeLength(producers.count());
         for (int i = 0; i < producers.count(); i++) {
-            to.string(producers.name(i));
-            to.length(producers.ids(i));
+            to.writeString(producers.name(i));
+            to.writeLength(producers.ids(i));
             producers.forEach(i, (producer, id, entry) -> {
-                to.string(id);
-                lengths(entry, to);
+                to.writeString(id);
+                writeLengthEncodedId(entry, to);
             });
         }
-        to.length(producers.added());
-        to.length(producers.duplicates());
+        to.writeLength(producers.added());
+        to.writeLength(producers.duplicates());
     }
 
-    private static void write(StreamGroup group, boolean knowsActivity, RdbWriter to) {
-        to.string(group.name());
-        lengths(group.last(), to);
-        to.length(group.read());
-        to.length(group.pendingCount());
+    private static void write(StreamGroup group, boolean hasActiveTime, RdbWriter to) {
+        to.writeString(group.name());
+        writeLengthEncodedId(group.last(), to);
+        to.writeLength(group.read());
+        to.writeLength(group.pendingCount());
         for (var pending = group.pending(); pending.next(); ) {
-            id(pending.ms(), pending.seq(), to);
-            to.littleEndian(pending.deliveredMs(), 8);
-            to.length(pending.count());
+            writeRawId(pending.ms(), pending.seq(), to);
+            to.writeLittleEndian(pending.deliveredMs(), 8);
+            to.writeLength(pending.count());
         }
-        to.length(group.consumers());
+        to.writeLength(group.consumers());
         for (int i = 0; i < group.consumers(); i++) {
             var consumer = group.consumer(i);
-            to.string(consumer.name());
-            to.littleEndian(consumer.seenMs(), 8);
-            if (knowsActivity) {
-                to.littleEndian(consumer.activeMs(), 8);
+            to.writeString(consumer.name());
+            to.writeLittleEndian(consumer.seenMs(), 8);
+            if (hasActiveTime) {
+                to.writeLittleEndian(consumer.activeMs(), 8);
             }
-            to.length(consumer.pendingCount());
+            to.writeLength(consumer.pendingCount());
             for (PendingEntries pending = consumer.pending(); pending.next(); ) {
-                id(pending.ms(), pending.seq(), to);
+                writeRawId(pending.ms(), pending.seq(), to);
             }
         }
     }
 
-    private static void lengths(StreamId id, RdbWriter to) {
-        to.length(id.ms());
-        to.length(id.seq());
+    private static void writeLengthEncodedId(StreamId id, RdbWriter to) {
+        to.writeLength(id.ms());
+        to.writeLength(id.seq());
     }
 
-    private static void id(long ms, long seq, RdbWriter to) {
-        to.littleEndian(Long.reverseBytes(ms), 8);
-        to.littleEndian(Long.reverseBytes(seq), 8);
+    private static void writeRawId(long ms, long seq, RdbWriter to) {
+        to.writeLittleEndian(Long.reverseBytes(ms), 8);
+        to.writeLittleEndian(Long.reverseBytes(seq), 8);
     }
 }

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// Used by one thread at a time. Until it is closed, it keeps memory for the longest string that had to be decoded.
 public final class RdbString implements AutoCloseable {
     private final Slice view = new Slice();
-    private @Nullable ByteBuf decoded;
-    private @Nullable Arena swapped;
+    private @Nullable ByteBuf decodeBuffer;
+    private @Nullable Arena swapArena;
 
     Slice of(long address, int length) {
         return view.point(address, length);
@@ -24,30 +24,30 @@ public final class RdbString implements AutoCloseable {
 
     /// Converts a number to text.
     Slice of(long number) {
-        long text = room(Numbers.LONG_LENGTH_MAX).address();
+        long text = reserve(Numbers.LONG_LENGTH_MAX).address();
         return view.point(text, Numbers.write(text, number));
     }
 
     /// Returns a buffer of `length` bytes for the caller to fill.
-    Slice room(int length) {
-        var memory = decoded;
+    Slice reserve(int length) {
+        var memory = decodeBuffer;
         if (memory == null || memory.capacity() < length) {
             close(); // first, so that the old and the new memory are never in use together
             memory = GrowingBuffers.allocate(
                     UnpooledByteBufAllocator.DEFAULT, Math.max(length, Numbers.LONG_LENGTH_MAX));
-            decoded = memory;
+            decodeBuffer = memory;
         }
         return view.point(memory.memoryAddress(), length);
     }
 
-    /// Like [#room(int)], for a string that does not fit into the memory limit.
+    /// Like [#reserve(int)], for a string that does not fit into the memory limit.
     ///
     /// @throws RdbException if the disk has no room
     @SuppressWarnings("MustBeClosedChecker") // close() closes the arena
-    Slice roomInSwap(int length) throws RdbException {
+    Slice reserveInSwap(int length) throws RdbException {
         close();
-        swapped = Arena.ofShared();
-        var memory = Swap.PROCESS.buffer(length, swapped);
+        swapArena = Arena.ofShared();
+        var memory = Swap.PROCESS.tryMapBuffer(length, swapArena);
         if (memory == null) {
             throw new RdbException("a compressed string does not fit into the memory limit of the process");
         }
@@ -56,13 +56,13 @@ public final class RdbString implements AutoCloseable {
 
     @Override
     public void close() {
-        if (swapped != null) {
-            swapped.close();
-            swapped = null;
+        if (swapArena != null) {
+            swapArena.close();
+            swapArena = null;
         }
-        if (decoded != null) {
-            decoded.release();
-            decoded = null;
+        if (decodeBuffer != null) {
+            decodeBuffer.release();
+            decodeBuffer = null;
         }
     }
 }

@@ -12,7 +12,7 @@ public final class RdbType {
     static final int SORTED_SET_2 = 5;
 
     /// A value of a module, in the format of release candidates of Redis 4.0.
-    static final int MODULE_OF_CANDIDATES = 6;
+    static final int MODULE_PRE_GA = 6;
 
     /// A value of a module.
     static final int MODULE = 7;
@@ -44,10 +44,10 @@ public final class RdbType {
     static final int LIST_QUICKLIST_2 = 18;
 
     /// A node of a [#LIST_QUICKLIST_2] list that holds one plain element.
-    static final int NODE_PLAIN = 1;
+    static final int QUICKLIST_NODE_PLAIN = 1;
 
     /// A node of a [#LIST_QUICKLIST_2] list that holds a listpack.
-    static final int NODE_PACKED = 2;
+    static final int QUICKLIST_NODE_PACKED = 2;
 
     /// A stream with its highest deleted id and the number of entries that groups have read, since Redis 7.0.
     static final int STREAM_2 = 19;
@@ -62,13 +62,13 @@ public final class RdbType {
     static final int SET_LISTPACK = 20;
 
     /// A hash with fields that expire, since Valkey 9.
-    static final int HASH_TIMED_VALKEY = 22;
+    static final int HASH_WITH_TTL_VALKEY = 22;
 
     /// A hash with fields that expire, since Redis 7.4.
-    static final int HASH_TIMED = 24;
+    static final int HASH_WITH_TTL = 24;
 
     /// A hash with fields that expire, in a listpack, since Redis 7.4.
-    static final int HASH_TIMED_LISTPACK = 25;
+    static final int HASH_WITH_TTL_LISTPACK = 25;
 
     /// The newest version of the format whose core types we read.
     public static final int VERSION_READ_MAX = 80;

@@ -20,19 +20,19 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Writes values in the format of RDB files and DUMP payloads into one growable buffer outside the heap, or into
-/// several buffers after [#splitsAt(int, long, Consumer)].
+/// several buffers after [#withSplitting(int, long, Consumer)].
 ///
 /// Used by one thread at a time. The caller closes it.
 public final class RdbWriter implements AutoCloseable {
     private static final int INITIAL_BYTES = 4 * 1024;
     private static final int HEADER_BYTES = 9;
-    private static final int LENGTH_14 = 0x40;
-    private static final int LENGTH_32 = 0x80;
-    private static final int LENGTH_64 = 0x81;
-    private static final int INT_8 = 0xc0;
-    private static final int INT_16 = 0xc1;
-    private static final int INT_32 = 0xc2;
-    private static final int COMPRESSED = 0xc3;
+    private static final int LENGTH_14_BIT_TAG = 0x40;
+    private static final int LENGTH_32_BIT_TAG = 0x80;
+    private static final int LENGTH_64_BIT_TAG = 0x81;
+    private static final int INT_8_TAG = 0xc0;
+    private static final int INT_16_TAG = 0xc1;
+    private static final int INT_32_TAG = 0xc2;
+    private static final int COMPRESSED_TAG = 0xc3;
 
     /// Shorter strings are not compressed. Nor is a string if that saves fewer than [#SAVED_BYTES_MIN] bytes. Both
     /// rules are those of Redis (rdb.c).
@@ -46,7 +46,7 @@ public final class RdbWriter implements AutoCloseable {
     /// The maximum size of an encoded length.
     private static final int LENGTH_BYTES_MAX = 9;
 
-    private static final int MARKS_MAX = 1 << 20;
+    private static final int COMPRESSIBLE_RANGES_MAX = 1 << 20;
 
     /// A part of the written bytes.
     public static final class Piece {
@@ -54,35 +54,35 @@ public final class RdbWriter implements AutoCloseable {
         public final ByteBuf bytes;
 
         /// The strings that may be compressed, as pairs: the offset in [#bytes], then the string's length.
-        public final int[] strings;
+        public final int[] compressibleRanges;
 
-        public Piece(ByteBuf bytes, int[] strings) {
+        public Piece(ByteBuf bytes, int[] compressibleRanges) {
             this.bytes = bytes;
-            this.strings = strings;
+            this.compressibleRanges = compressibleRanges;
         }
     }
 
     private RdbVersion version = RdbVersion.AUTO;
     private long nowMs = Access.BEFORE_ALL;
-    private long hashesWithoutTimes;
-    private @Nullable Lzf compression;
-    private int[] marks = new int[0];
-    private int marked;
-    private boolean marking;
+    private long hashesWithDroppedTtls;
+    private @Nullable Lzf compressor;
+    private int[] compressibleRanges = new int[0];
+    private int compressibleRangesLength;
+    private boolean tracksCompressible;
     private Consumer<Piece> onSplit = piece -> {};
     private LongConsumer growthCheck = bytes -> {};
     private long stringBytesMax = Long.MAX_VALUE;
     private int splitBytes = Integer.MAX_VALUE;
     private int initialBytes = INITIAL_BYTES;
     private @Nullable ByteBuf buffer;
-    private long base;
-    private long at;
-    private long limit;
-    private @Nullable Slice key;
+    private long startAddress;
+    private long nextAddress;
+    private long limitAddress;
+    private @Nullable Slice entryKey;
 
     /// Sets whether long strings are compressed; off by default.
-    public RdbWriter compresses(boolean on) {
-        compression = on ? new Lzf() : null;
+    public RdbWriter withCompression(boolean on) {
+        compressor = on ? new Lzf() : null;
         return this;
     }
 
@@ -101,19 +101,19 @@ public final class RdbWriter implements AutoCloseable {
     }
 
     /// How many hashes were written without the times at which their fields expire.
-    public long hashesWithoutTimes() {
-        return hashesWithoutTimes;
+    public long hashesWithDroppedTtls() {
+        return hashesWithDroppedTtls;
     }
 
     /// Sets the initial size of each buffer in bytes.
-    public RdbWriter beginsWith(int bytes) {
+    public RdbWriter withInitialBytes(int bytes) {
         initialBytes = bytes;
         return this;
     }
 
     /// Sets whether to record the positions of strings that may be compressed; off by default.
-    public RdbWriter marks(boolean on) {
-        marking = on;
+    public RdbWriter withCompressibleRanges(boolean on) {
+        tracksCompressible = on;
         return this;
     }
 
@@ -122,7 +122,7 @@ public final class RdbWriter implements AutoCloseable {
     ///
     /// @param stringBytesMax a longer string is spread over several buffers, and is not marked for compression
     /// @param onSplit receives each full buffer
-    public RdbWriter splitsAt(int bytes, long stringBytesMax, Consumer<Piece> onSplit) {
+    public RdbWriter withSplitting(int bytes, long stringBytesMax, Consumer<Piece> onSplit) {
         splitBytes = bytes;
         this.stringBytesMax = stringBytesMax;
         this.onSplit = onSplit;
@@ -130,266 +130,266 @@ public final class RdbWriter implements AutoCloseable {
     }
 
     /// Sets a check that gets the number of bytes by which the buffer is about to grow. It may throw an exception.
-    public void checkGrowth(LongConsumer check) {
+    public void setGrowthCheck(LongConsumer check) {
         growthCheck = check;
     }
 
-    /// Like [#take()], with the positions of the marked strings.
+    /// Like [#takeBuffer()], with the positions of the marked strings.
     @Nullable
     public Piece takePiece() {
-        var bytes = take();
-        var strings = Arrays.copyOf(marks, marked);
-        marked = 0;
+        var bytes = takeBuffer();
+        var strings = Arrays.copyOf(compressibleRanges, compressibleRangesLength);
+        compressibleRangesLength = 0;
         return bytes == null ? null : new Piece(bytes, strings);
     }
 
-    private void mark(int length) {
-        if (marked + 2 > marks.length) {
-            if (marked >= MARKS_MAX) {
+    private void addCompressibleRange(int length) {
+        if (compressibleRangesLength + 2 > compressibleRanges.length) {
+            if (compressibleRangesLength >= COMPRESSIBLE_RANGES_MAX) {
                 return;
             }
-            marks = Arrays.copyOf(marks, Math.max(1024, 2 * marks.length));
+            compressibleRanges = Arrays.copyOf(compressibleRanges, Math.max(1024, 2 * compressibleRanges.length));
         }
-        marks[marked++] = size();
-        marks[marked++] = length;
+        compressibleRanges[compressibleRangesLength++] = size();
+        compressibleRanges[compressibleRangesLength++] = length;
     }
 
     public int size() {
-        return (int) (at - base);
+        return (int) (nextAddress - startAddress);
     }
 
-    /// Address of the bytes that were written since the last [#take()]; valid until the next write.
+    /// Address of the bytes that were written since the last [#takeBuffer()]; valid until the next write.
     public long address() {
-        return base;
+        return startAddress;
     }
 
     /// The checksum of everything that was written.
     public long checksum() {
-        return Crc64.of(0, base, size());
+        return Crc64.of(0, startAddress, size());
     }
 
     /// The bytes that were written, which the caller must release; null if there are none.
     @Nullable
-    public ByteBuf take() {
+    public ByteBuf takeBuffer() {
         var taken = buffer;
         int size = size();
         if (taken == null || size == 0) {
             return null;
         }
         buffer = null;
-        base = 0;
-        at = 0;
-        limit = 0;
+        startAddress = 0;
+        nextAddress = 0;
+        limitAddress = 0;
         return taken.writerIndex(size);
     }
 
-    public void byteOf(int value) {
-        ensure(1);
-        Memory.putByte(at++, (byte) value);
+    public void writeByte(int value) {
+        ensureWritable(1);
+        Memory.putByte(nextAddress++, (byte) value);
     }
 
     /// Writes the lowest `count` bytes of a number in little-endian order.
-    public void littleEndian(long value, int count) {
-        ensure(count);
+    public void writeLittleEndian(long value, int count) {
+        ensureWritable(count);
         for (int i = 0; i < count; i++) {
-            Memory.putByte(at++, (byte) (value >>> (8 * i)));
+            Memory.putByte(nextAddress++, (byte) (value >>> (8 * i)));
         }
     }
 
     /// Writes the header of a file.
-    public void header() {
+    public void writeHeader() {
         int digits = HEADER_BYTES - version.magic().length();
         var text = String.format(Locale.ROOT, "%s%0" + digits + "d", version.magic(), version.number());
-        ensure(HEADER_BYTES);
-        Memory.copy(text.getBytes(StandardCharsets.US_ASCII), 0, at, HEADER_BYTES);
-        at += HEADER_BYTES;
+        ensureWritable(HEADER_BYTES);
+        Memory.copy(text.getBytes(StandardCharsets.US_ASCII), 0, nextAddress, HEADER_BYTES);
+        nextAddress += HEADER_BYTES;
     }
 
     /// Writes a value's type and, in a file, the key after it.
-    public void type(int number) {
-        byteOf(number);
-        if (key != null) {
-            string(key);
+    public void writeTypeAndKey(int number) {
+        writeByte(number);
+        if (entryKey != null) {
+            writeString(entryKey);
         }
     }
 
     /// Writes an entry of a file.
-    public void entry(Slice itsKey, ElementIterator value) {
-        key = itsKey;
-        elements(value);
-        key = null;
+    public void writeEntry(Slice itsKey, ElementIterator value) {
+        entryKey = itsKey;
+        writeCollection(value);
+        entryKey = null;
     }
 
     /// Writes an entry of a file.
-    public void entry(Slice itsKey, Slice value) {
-        byteOf(RdbType.STRING);
-        string(itsKey);
-        string(value);
+    public void writeEntry(Slice itsKey, Slice value) {
+        writeByte(RdbType.STRING);
+        writeString(itsKey);
+        writeString(value);
     }
 
-    public void length(long value) {
+    public void writeLength(long value) {
         if (value < 0) {
-            byteOf(LENGTH_64);
-            bigEndian(value, 8);
+            writeByte(LENGTH_64_BIT_TAG);
+            writeBigEndian(value, 8);
         } else if (value < 64) {
-            byteOf((int) value);
+            writeByte((int) value);
         } else if (value < 16384) {
-            byteOf(LENGTH_14 | (int) (value >>> 8));
-            byteOf((int) value);
+            writeByte(LENGTH_14_BIT_TAG | (int) (value >>> 8));
+            writeByte((int) value);
         } else if (value <= 0xffff_ffffL) {
-            byteOf(LENGTH_32);
-            bigEndian(value, 4);
+            writeByte(LENGTH_32_BIT_TAG);
+            writeBigEndian(value, 4);
         } else {
-            byteOf(LENGTH_64);
-            bigEndian(value, 8);
+            writeByte(LENGTH_64_BIT_TAG);
+            writeBigEndian(value, 8);
         }
     }
 
-    private void bigEndian(long value, int count) {
+    private void writeBigEndian(long value, int count) {
         for (int i = count - 1; i >= 0; i--) {
-            byteOf((int) (value >>> (8 * i)));
+            writeByte((int) (value >>> (8 * i)));
         }
     }
 
     /// Writes a string; if it is a small number, in a short form.
-    public void string(Slice value) {
+    public void writeString(Slice value) {
         if (value.length() <= 11 && value.isLong()) {
             long number = value.toLong();
             if (number == (byte) number) {
-                byteOf(INT_8);
-                littleEndian(number, 1);
+                writeByte(INT_8_TAG);
+                writeLittleEndian(number, 1);
                 return;
             }
             if (number == (short) number) {
-                byteOf(INT_16);
-                littleEndian(number, 2);
+                writeByte(INT_16_TAG);
+                writeLittleEndian(number, 2);
                 return;
             }
             if (number == (int) number) {
-                byteOf(INT_32);
-                littleEndian(number, 4);
+                writeByte(INT_32_TAG);
+                writeLittleEndian(number, 4);
                 return;
             }
         }
-        blob(value);
+        writeBlob(value);
     }
 
     /// Writes a string, but never in the short form for numbers.
-    void blob(Slice value) {
+    void writeBlob(Slice value) {
         if (value.length() > stringBytesMax) {
-            length(value.length());
+            writeLength(value.length());
             for (long done = 0; done < value.length(); done += splitBytes) {
-                raw(value.address() + done, (int) Math.min(splitBytes, value.length() - done));
+                writeRaw(value.address() + done, (int) Math.min(splitBytes, value.length() - done));
             }
             return;
         }
-        if (compression != null && value.length() >= COMPRESS_BYTES_MIN && compressed(compression, value)) {
+        if (compressor != null && value.length() >= COMPRESS_BYTES_MIN && tryWriteCompressed(compressor, value)) {
             return;
         }
-        if (marking && value.length() >= COMPRESS_BYTES_MIN) {
-            ensure(LENGTH_BYTES_MAX + (long) value.length()); // all of it in the buffer in which it is marked
-            mark(value.length());
+        if (tracksCompressible && value.length() >= COMPRESS_BYTES_MIN) {
+            ensureWritable(LENGTH_BYTES_MAX + (long) value.length()); // all of it in the buffer in which it is marked
+            addCompressibleRange(value.length());
         }
-        plain(value);
+        writePlainString(value);
     }
 
     /// Copies the bytes of another writer's [Piece], and compresses the strings that are marked in it.
-    public void compressing(long from, int count, int[] strings) {
+    public void copyAndCompress(long from, int count, int[] ranges) {
         var string = new Slice();
         int done = 0;
-        for (int i = 0; i < strings.length; i += 2) {
-            int content = strings[i] + lengthBytes(strings[i + 1]);
-            raw(from + done, strings[i] - done);
-            blob(string.point(from + content, strings[i + 1]));
-            done = content + strings[i + 1];
+        for (int i = 0; i < ranges.length; i += 2) {
+            int content = ranges[i] + lengthBytes(ranges[i + 1]);
+            writeRaw(from + done, ranges[i] - done);
+            writeBlob(string.point(from + content, ranges[i + 1]));
+            done = content + ranges[i + 1];
         }
-        raw(from + done, count - done);
+        writeRaw(from + done, count - done);
     }
 
     private static int lengthBytes(int value) {
         return value < 64 ? 1 : value < 16384 ? 2 : 5;
     }
 
-    private void raw(long from, int count) {
-        ensure(count);
-        Memory.copy(from, at, count);
-        at += count;
+    private void writeRaw(long from, int count) {
+        ensureWritable(count);
+        Memory.copy(from, nextAddress, count);
+        nextAddress += count;
     }
 
     /// Writes a string without compressing it.
-    public void plain(Slice value) {
-        length(value.length());
-        raw(value.address(), value.length());
+    public void writePlainString(Slice value) {
+        writeLength(value.length());
+        writeRaw(value.address(), value.length());
     }
 
-    /// Like [#plain(Slice)].
-    public void plain(byte[] value) {
-        length(value.length);
-        ensure(value.length);
-        Memory.copy(value, 0, at, value.length);
-        at += value.length;
+    /// Like [#writePlainString(Slice)].
+    public void writePlainString(byte[] value) {
+        writeLength(value.length);
+        ensureWritable(value.length);
+        Memory.copy(value, 0, nextAddress, value.length);
+        nextAddress += value.length;
     }
 
-    private boolean compressed(Lzf by, Slice value) {
+    private boolean tryWriteCompressed(Lzf lzf, Slice value) {
         int room = value.length() - SAVED_BYTES_MIN;
-        ensure(COMPRESSED_HEADER_MAX + (long) room);
+        ensureWritable(COMPRESSED_HEADER_MAX + (long) room);
         int start = size();
-        int packed = by.compress(value.address(), value.length(), at + COMPRESSED_HEADER_MAX, room);
+        int packed = lzf.compress(value.address(), value.length(), nextAddress + COMPRESSED_HEADER_MAX, room);
         if (packed == 0) {
             return false;
         }
-        byteOf(COMPRESSED);
-        length(packed);
-        length(value.length());
-        Memory.move(base + start + COMPRESSED_HEADER_MAX, at, packed);
-        at += packed;
+        writeByte(COMPRESSED_TAG);
+        writeLength(packed);
+        writeLength(value.length());
+        Memory.move(startAddress + start + COMPRESSED_HEADER_MAX, nextAddress, packed);
+        nextAddress += packed;
         return true;
     }
 
     /// Writes a value that is not a string: the number of its type, then its content.
-    public void elements(ElementIterator value) {
+    public void writeCollection(ElementIterator value) {
         var packed = value.packed();
         switch (value.type()) {
             case Type.HASH -> {
                 if (packed != null) {
-                    packed(RdbType.HASH_LISTPACK, packed);
+                    writePackedBlock(RdbType.HASH_LISTPACK, packed);
                 } else if (value.isTimed()) {
-                    timedHash(value);
+                    writeHashWithTtls(value);
                 } else {
-                    type(RdbType.HASH);
-                    length(value.count());
+                    writeTypeAndKey(RdbType.HASH);
+                    writeLength(value.count());
                     while (value.next()) {
-                        string(value.name());
-                        string(value.value());
+                        writeString(value.name());
+                        writeString(value.value());
                     }
                 }
             }
             case Type.LIST -> {
                 if (packed != null) {
-                    type(RdbType.LIST_QUICKLIST_2);
-                    length(1);
-                    length(RdbType.NODE_PACKED);
-                    blob(packed);
+                    writeTypeAndKey(RdbType.LIST_QUICKLIST_2);
+                    writeLength(1);
+                    writeLength(RdbType.QUICKLIST_NODE_PACKED);
+                    writeBlob(packed);
                 } else {
-                    names(RdbType.LIST, value);
+                    writeListOrSet(RdbType.LIST, value);
                 }
             }
             case Type.SET -> {
                 if (packed != null && value.isNumbers()) {
-                    packed(RdbType.SET_INTSET, packed);
+                    writePackedBlock(RdbType.SET_INTSET, packed);
                 } else {
-                    names(RdbType.SET, value);
+                    writeListOrSet(RdbType.SET, value);
                 }
             }
             case Type.SORTED_SET -> {
                 if (packed != null) {
-                    packed(RdbType.SORTED_SET_LISTPACK, packed);
+                    writePackedBlock(RdbType.SORTED_SET_LISTPACK, packed);
                 } else {
-                    type(RdbType.SORTED_SET_2);
-                    length(value.count());
+                    writeTypeAndKey(RdbType.SORTED_SET_2);
+                    writeLength(value.count());
                     while (value.next()) {
-                        string(value.name());
-                        littleEndian(Double.doubleToRawLongBits(value.score()), 8);
+                        writeString(value.name());
+                        writeLittleEndian(Double.doubleToRawLongBits(value.score()), 8);
                     }
                 }
             }
@@ -398,39 +398,39 @@ public final class RdbWriter implements AutoCloseable {
         }
     }
 
-    private void timedHash(ElementIterator value) {
-        switch (version.fieldTimes()) {
-            case REDIS -> timedHashOfRedis(value);
-            case VALKEY -> timedHashOfValkey(value);
-            case NONE -> hashWithoutTimes(value);
+    private void writeHashWithTtls(ElementIterator value) {
+        switch (version.fieldExpiryFormat()) {
+            case REDIS -> writeRedisHashWithTtls(value);
+            case VALKEY -> writeValkeyHashWithTtls(value);
+            case NONE -> writeHashWithoutTtls(value);
         }
     }
 
-    private void timedHashOfValkey(ElementIterator value) {
-        type(RdbType.HASH_TIMED_VALKEY);
-        length(value.count());
+    private void writeValkeyHashWithTtls(ElementIterator value) {
+        writeTypeAndKey(RdbType.HASH_WITH_TTL_VALKEY);
+        writeLength(value.count());
         while (value.next()) {
-            string(value.name());
-            string(value.value());
-            littleEndian(value.expiresAt(), 8);
+            writeString(value.name());
+            writeString(value.value());
+            writeLittleEndian(value.expiresAt(), 8);
         }
     }
 
-    private void hashWithoutTimes(ElementIterator value) {
+    private void writeHashWithoutTtls(ElementIterator value) {
         int left = 0;
         while (value.next()) {
             left += isExpired(value) ? 0 : 1;
         }
         value.restart();
-        type(RdbType.HASH);
-        length(left);
+        writeTypeAndKey(RdbType.HASH);
+        writeLength(left);
         while (value.next()) {
             if (!isExpired(value)) {
-                string(value.name());
-                string(value.value());
+                writeString(value.name());
+                writeString(value.value());
             }
         }
-        hashesWithoutTimes++;
+        hashesWithDroppedTtls++;
     }
 
     private boolean isExpired(ElementIterator value) {
@@ -439,33 +439,33 @@ public final class RdbWriter implements AutoCloseable {
 
     /// Writes a hash with fields that expire. Each time is stored relative to the earliest one, plus 1; 0 means
     /// none.
-    private void timedHashOfRedis(ElementIterator value) {
-        type(RdbType.HASH_TIMED);
-        littleEndian(value.earliest(), 8);
-        length(value.count());
+    private void writeRedisHashWithTtls(ElementIterator value) {
+        writeTypeAndKey(RdbType.HASH_WITH_TTL);
+        writeLittleEndian(value.earliest(), 8);
+        writeLength(value.count());
         while (value.next()) {
             long at = value.expiresAt();
-            length(at == Strings.NO_EXPIRY ? 0 : at - value.earliest() + 1);
-            string(value.name());
-            string(value.value());
+            writeLength(at == Strings.NO_EXPIRY ? 0 : at - value.earliest() + 1);
+            writeString(value.name());
+            writeString(value.value());
         }
     }
 
-    private void packed(int type, Slice block) {
-        type(type);
-        blob(block);
+    private void writePackedBlock(int type, Slice block) {
+        writeTypeAndKey(type);
+        writeBlob(block);
     }
 
-    private void names(int type, ElementIterator value) {
-        type(type);
-        length(value.exactCount());
+    private void writeListOrSet(int type, ElementIterator value) {
+        writeTypeAndKey(type);
+        writeLength(value.exactCount());
         while (value.next()) {
-            string(value.name());
+            writeString(value.name());
         }
     }
 
-    private void ensure(long more) {
-        if (limit - at < more) {
+    private void ensureWritable(long more) {
+        if (limitAddress - nextAddress < more) {
             grow(more);
         }
     }
@@ -484,9 +484,10 @@ public final class RdbWriter implements AutoCloseable {
                 ? GrowingBuffers.allocate(UnpooledByteBufAllocator.DEFAULT, (int) Math.max(initialBytes, more))
                 : GrowingBuffers.makeRoom(buffer.writerIndex(size), more);
         buffer = held;
-        base = held.memoryAddress();
-        at = base + size;
-        limit = base + Math.min(held.capacity(), Math.max(splitBytes, size + more)); // the next piece begins there
+        startAddress = held.memoryAddress();
+        nextAddress = startAddress + size;
+        limitAddress = startAddress
+                + Math.min(held.capacity(), Math.max(splitBytes, size + more)); // the next piece begins there
     }
 
     @Override
@@ -494,9 +495,9 @@ public final class RdbWriter implements AutoCloseable {
         if (buffer != null) {
             buffer.release();
             buffer = null;
-            base = 0;
-            at = 0;
-            limit = 0;
+            startAddress = 0;
+            nextAddress = 0;
+            limitAddress = 0;
         }
     }
 }

@@ -19,19 +19,19 @@ import org.jspecify.annotations.Nullable;
 /// @param owner the node that wrote the file, and its shard then; the position is meaningless for any other
 /// @param epochs the epochs of the journal up to the offset
 public record SavedPosition(String owner, long offset, EpochTable epochs) {
-    public static final String FIELD = "redpoll-position";
+    public static final String AUX_FIELD_NAME = "redpoll-position";
 
-    private static final String LOSSY = "/lossy";
+    private static final String LOSSY_SUFFIX = "/lossy";
 
     /// This position for a file in a format that may lack a part of the data. It shows the age of the file, but has
     /// another owner, so that no journal continues from it.
     public SavedPosition asLossy() {
-        return owner.endsWith(LOSSY) ? this : new SavedPosition(owner + LOSSY, offset, epochs);
+        return owner.endsWith(LOSSY_SUFFIX) ? this : new SavedPosition(owner + LOSSY_SUFFIX, offset, epochs);
     }
 
     /// Whether this owner has written the file, lossy or not.
-    public boolean isOf(String nodeAndShard) {
-        return owner.equals(nodeAndShard) || owner.equals(nodeAndShard + LOSSY);
+    public boolean isWrittenBy(String nodeAndShard) {
+        return owner.equals(nodeAndShard) || owner.equals(nodeAndShard + LOSSY_SUFFIX);
     }
 
     public String text() {
@@ -50,7 +50,7 @@ public record SavedPosition(String owner, long offset, EpochTable epochs) {
     /// Returns null if the text is damaged, because the data can be used without the position.
     static @Nullable SavedPosition parse(String text) {
         try {
-            var words = text.split(" ", 2 + EpochTable.STARTS_MAX);
+            var words = text.split(" ", 2 + EpochTable.EPOCHS_MAX);
             var starts = new ArrayList<EpochTable.Start>();
             for (int i = 2; i < words.length; i++) {
                 var parts = words[i].split(":", 3);

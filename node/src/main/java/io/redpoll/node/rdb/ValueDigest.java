@@ -13,12 +13,12 @@ import java.util.function.IntFunction;
 /// digest includes the names and pending entries of a stream's groups. It omits what may differ on the replicas of
 /// Redis: the times and counters of groups, consumers without pending entries, and the cached count of a HyperLogLog.
 final class ValueDigest implements RdbSink {
-    private long sum;
-    private long group;
-    private long consumer;
+    private long digest;
+    private long groupHash;
+    private long consumerHash;
 
     long value() {
-        return sum;
+        return digest;
     }
 
     private static long mix(long before, long next) {
@@ -32,37 +32,38 @@ final class ValueDigest implements RdbSink {
     }
 
     @Override
-    public void string(Slice value) {
-        sum = mix(mix(1, value.length()), HyperLogLogs.withoutCachedCount(value).hash());
+    public void onString(Slice value) {
+        digest = mix(
+                mix(1, value.length()), HyperLogLogs.withoutCachedCount(value).hash());
     }
 
     @Override
-    public void element(Slice element) {
-        sum = mix(sum + 2, element.hash());
+    public void onListElement(Slice element) {
+        digest = mix(digest + 2, element.hash());
     }
 
     @Override
-    public void member(Slice member) {
-        sum += mix(3, member.hash());
+    public void onSetMember(Slice member) {
+        digest += mix(3, member.hash());
     }
 
     @Override
-    public void scored(Slice member, double score) {
-        sum += mix(mix(4, member.hash()), Double.doubleToLongBits(score + 0.0)); // turns −0 into 0
+    public void onSortedSetMember(Slice member, double score) {
+        digest += mix(mix(4, member.hash()), Double.doubleToLongBits(score + 0.0)); // turns −0 into 0
     }
 
     @Override
-    public void field(Slice field, Slice value, long expiresAtMs) {
-        sum += mix(mix(mix(5, field.hash()), value.hash()), expiresAtMs);
+    public void onField(Slice field, Slice value, long expiresAtMs) {
+        digest += mix(mix(mix(5, field.hash()), value.hash()), expiresAtMs);
     }
 
     @Override
     public void module(RdbModuleValue value) throws RdbException {
-        sum = mix(9, RdbModules.id(value.type()));
+        digest = mix(9, RdbModules.typeId(value.type()));
         value.writeTo(new ModuleOutput() {
             @Override
             public void unsigned(long number) {
-                sum = mix(sum, number);
+                digest = mix(digest, number);
             }
 
             @Override
@@ -78,31 +79,31 @@ final class ValueDigest implements RdbSink {
     }
 
     @Override
-    public void entry(StreamId id, IntFunction<Slice> words, int pairs) {
-        sum = mix(sum + 6, id);
+    public void onStreamEntry(StreamId id, IntFunction<Slice> words, int pairs) {
+        digest = mix(digest + 6, id);
         for (int i = 0; i < 2 * pairs; i++) {
-            sum = mix(sum, words.apply(i).hash());
+            digest = mix(digest, words.apply(i).hash());
         }
     }
 
     @Override
-    public void stream(StreamId last, StreamId deleted, long added, boolean knowsReads) {
-        sum = mix(sum + 7, last);
+    public void onStreamMetadata(StreamId last, StreamId deleted, long added, boolean knowsReads) {
+        digest = mix(digest + 7, last);
     }
 
     @Override
-    public void group(Slice name, StreamId delivered, long read) {
-        group = mix(mix(8, name.hash()), delivered);
-        sum += group;
+    public void onConsumerGroup(Slice name, StreamId delivered, long read) {
+        groupHash = mix(mix(8, name.hash()), delivered);
+        digest += groupHash;
     }
 
     @Override
-    public void consumer(Slice name, long seenMs, long activeMs) {
-        consumer = mix(group, name.hash());
+    public void onConsumer(Slice name, long seenMs, long activeMs) {
+        consumerHash = mix(groupHash, name.hash());
     }
 
     @Override
-    public void pending(StreamId id, long deliveredMs, long deliveries) {
-        sum += mix(consumer, id);
+    public void onPendingEntry(StreamId id, long deliveredMs, long deliveries) {
+        digest += mix(consumerHash, id);
     }
 }

@@ -9,10 +9,10 @@ import java.util.function.IntFunction;
 /// Estimates the most memory that a value takes in the store, which may be many times its size in RDB.
 public final class ValueSize implements RdbSink {
     /// The encoding and the back length of an entry in a listpack.
-    private static final int PACKED_BYTES = 2;
+    private static final int LISTPACK_OVERHEAD_BYTES = 2;
 
     /// The head of a record, its padding, and its entry in a hash table.
-    private static final int MEMBER_BYTES = 24;
+    private static final int MEMBER_OVERHEAD_BYTES = 24;
 
     /// A score, and an entry in a tree whose nodes are half full.
     private static final int SCORE_BYTES = 40;
@@ -24,32 +24,32 @@ public final class ValueSize implements RdbSink {
     private static final int STREAM_BLOCK_BYTES = 128;
 
     /// The flags and the counters of an entry in a stream, and an id that is far from the first of its chunk.
-    private static final int ENTRY_BYTES = 28;
+    private static final int ENTRY_OVERHEAD_BYTES = 28;
 
     private final int listElementBytes;
     private final long streamEntryBytes;
     private long stringBytes;
 
     /// The blocks of a collection, each of which the allocator rounds up by at most an eighth.
-    private long bytes;
+    private long collectionBytes;
 
     private int entryWordsMax;
     private long elementBytesMax;
 
     /// The length of the name of the current group or producer.
-    private long ownerBytes;
+    private long groupOrProducerNameBytes;
 
     public ValueSize(EncodingConfig limits) {
-        listElementBytes = PACKED_BYTES + CHUNK_BYTES / limits.listNodeEntriesMax();
+        listElementBytes = LISTPACK_OVERHEAD_BYTES + CHUNK_BYTES / limits.listNodeEntriesMax();
         long byCount = limits.streamNodeEntriesMax() == 0 ? 0 : CHUNK_BYTES / limits.streamNodeEntriesMax();
         long bySize = limits.streamNodeBytesMax() == 0
                 ? 0
                 : CHUNK_BYTES / Math.ceilDiv(limits.streamNodeBytesMax(), CHUNK_BYTES);
-        streamEntryBytes = ENTRY_BYTES + Math.max(byCount, bySize);
+        streamEntryBytes = ENTRY_OVERHEAD_BYTES + Math.max(byCount, bySize);
     }
 
-    public long bytes() {
-        return stringBytes + bytes + bytes / 8;
+    public long estimatedBytes() {
+        return stringBytes + collectionBytes + collectionBytes / 8;
     }
 
     /// The most names and values in one entry of a stream.
@@ -67,78 +67,78 @@ public final class ValueSize implements RdbSink {
     }
 
     @Override
-    public void string(Slice value) {
+    public void onString(Slice value) {
         stringBytes = value.length();
     }
 
     @Override
-    public void field(Slice field, Slice value, long expiresAtMs) {
-        member(field);
+    public void onField(Slice field, Slice value, long expiresAtMs) {
+        onSetMember(field);
         noteElement((long) field.length() + value.length());
-        bytes += value.length() + (expiresAtMs == Strings.NO_EXPIRY ? 0 : Long.BYTES);
+        collectionBytes += value.length() + (expiresAtMs == Strings.NO_EXPIRY ? 0 : Long.BYTES);
     }
 
     @Override
-    public void member(Slice member) {
-        bytes += MEMBER_BYTES + member.length();
+    public void onSetMember(Slice member) {
+        collectionBytes += MEMBER_OVERHEAD_BYTES + member.length();
     }
 
     @Override
-    public void element(Slice element) {
-        bytes += listElementBytes + element.length();
+    public void onListElement(Slice element) {
+        collectionBytes += listElementBytes + element.length();
     }
 
     @Override
-    public void scored(Slice member, double score) {
-        bytes += MEMBER_BYTES + SCORE_BYTES + member.length();
+    public void onSortedSetMember(Slice member, double score) {
+        collectionBytes += MEMBER_OVERHEAD_BYTES + SCORE_BYTES + member.length();
     }
 
     @Override
     public void module(RdbModuleValue value) {
-        bytes += value.bytes();
+        collectionBytes += value.memoryBytes();
     }
 
     /// Counts shared names for each entry, because the store makes its own chunks, and may not share them.
     @Override
-    public void entry(StreamId id, IntFunction<Slice> words, int pairs) {
+    public void onStreamEntry(StreamId id, IntFunction<Slice> words, int pairs) {
         entryWordsMax = Math.max(entryWordsMax, 2 * pairs);
         long wordBytes = 0;
         for (int i = 0; i < 2 * pairs; i++) {
-            wordBytes += PACKED_BYTES + words.apply(i).length();
+            wordBytes += LISTPACK_OVERHEAD_BYTES + words.apply(i).length();
         }
         noteElement(wordBytes);
-        bytes += streamEntryBytes + wordBytes;
+        collectionBytes += streamEntryBytes + wordBytes;
     }
 
     @Override
-    public void stream(StreamId last, StreamId deleted, long added, boolean knowsReads) {}
+    public void onStreamMetadata(StreamId last, StreamId deleted, long added, boolean knowsReads) {}
 
     @Override
-    public void producer(Slice name) {
-        ownerBytes = name.length();
-        bytes += name.length();
+    public void onProducer(Slice name) {
+        groupOrProducerNameBytes = name.length();
+        collectionBytes += name.length();
     }
 
     @Override
-    public void producerId(Slice id, StreamId entry) {
-        noteElement(ownerBytes + id.length());
-        bytes += 2L * STREAM_BLOCK_BYTES + id.length();
+    public void onProducerId(Slice id, StreamId entry) {
+        noteElement(groupOrProducerNameBytes + id.length());
+        collectionBytes += 2L * STREAM_BLOCK_BYTES + id.length();
     }
 
     @Override
-    public void group(Slice name, StreamId delivered, long read) {
-        ownerBytes = name.length();
-        bytes += STREAM_BLOCK_BYTES + name.length();
+    public void onConsumerGroup(Slice name, StreamId delivered, long read) {
+        groupOrProducerNameBytes = name.length();
+        collectionBytes += STREAM_BLOCK_BYTES + name.length();
     }
 
     @Override
-    public void consumer(Slice name, long seenMs, long activeMs) {
-        noteElement(ownerBytes + name.length());
-        bytes += STREAM_BLOCK_BYTES + name.length();
+    public void onConsumer(Slice name, long seenMs, long activeMs) {
+        noteElement(groupOrProducerNameBytes + name.length());
+        collectionBytes += STREAM_BLOCK_BYTES + name.length();
     }
 
     @Override
-    public void pending(StreamId id, long deliveredMs, long deliveries) {
-        bytes += STREAM_BLOCK_BYTES;
+    public void onPendingEntry(StreamId id, long deliveredMs, long deliveries) {
+        collectionBytes += STREAM_BLOCK_BYTES;
     }
 }

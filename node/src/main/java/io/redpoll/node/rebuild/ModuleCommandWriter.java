@@ -30,17 +30,17 @@ final class ModuleCommandWriter implements CommandOutput {
     }
 
     @Override
-    public void argument(long value) {
+    public void addArgument(long value) {
         text.bulk(value);
     }
 
     @Override
-    public void argument(byte[] value) {
+    public void addArgument(byte[] value) {
         text.bulk(value);
     }
 
     @Override
-    public void argument(Slice value) {
+    public void addArgument(Slice value) {
         text.bulk(value);
     }
 }

@@ -182,7 +182,7 @@ final class Failover {
     /// The journal position up to which a replica has the data. In strict mode, only data that would survive a crash of
     /// the replica counts.
     private long end(GrpcReplica replica) {
-        return gate.config().needsDisk() ? replica.durable() : replica.received();
+        return gate.config().requiresDiskDurability() ? replica.durable() : replica.received();
     }
 
     private void promote(GrpcReplica successor) throws IOException {

@@ -50,7 +50,7 @@ public final class FullDiskFailover {
             return false;
         }
         var strict = member.strictConfig();
-        int needed = strict.needsDisk() ? 1 + strict.replicas() : 1;
+        int needed = strict.requiresDiskDurability() ? 1 + strict.requiredReplicas() : 1;
         return member.replicas().nodesWithRoom() >= needed && (control != null || !sentinels.isEmpty());
     }
 

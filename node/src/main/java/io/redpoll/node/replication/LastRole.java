@@ -73,7 +73,7 @@ record LastRole(
     }
 
     void save(Path directory, Disk disk) throws IOException {
-        disk.replace(directory.resolve(FILE), text());
+        disk.replaceAtomically(directory.resolve(FILE), text());
     }
 
     private String text() {

@@ -29,7 +29,7 @@ final class ReplicaWaits implements AcknowledgementListener {
         this.psyncReplicas = psyncReplicas;
         this.data = data;
         this.journal = data.journal();
-        journal.file().onDurable(position -> check());
+        journal.file().addDurableListener(position -> check());
     }
 
     @Override

@@ -103,7 +103,7 @@ final class ReplicationSection implements InfoSection {
         var replicas = connectedReplicas.all();
         var config = replicationConfig.get();
         to.line("connected_slaves", replicas.size());
-        if (config.replicasToWrite() > 0 && config.lagSecondsMax() > 0) {
+        if (config.replicasToWriteMin() > 0 && config.lagSecondsMax() > 0) {
             to.line(
                     "min_slaves_good_slaves",
                     connectedReplicas.countInSync(
@@ -127,7 +127,7 @@ final class ReplicationSection implements InfoSection {
         var journal = data.journal();
         var shard = identity.shardId();
         long end = journal.end();
-        long from = journal.heldFrom();
+        long from = journal.backlogStart();
         to.line("master_failover_state", failover.state().word);
         to.line("master_replid", shard.isEmpty() ? NO_ID : shard);
         to.line("master_replid2", NO_ID);
@@ -149,7 +149,7 @@ final class ReplicationSection implements InfoSection {
         var config = gate.config();
         to.line("replication_mode", config.isStrict() ? "strict" : "async");
         if (config.isStrict()) {
-            to.line("strict_replicas", config.replicas());
+            to.line("strict_replicas", config.requiredReplicas());
             to.line("strict_state", checks.strictState());
         }
     }

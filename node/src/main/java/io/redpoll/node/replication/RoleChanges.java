@@ -83,7 +83,7 @@ final class RoleChanges {
         synchronized (role) {
             startFiles = StartFiles.of(loaded, data, identity, gates.strictConfig());
             links.caughtUp(startFiles.areComplete());
-            if (loaded != null && loaded.edited()) {
+            if (loaded != null && loaded.isEdited()) {
                 effects.noteEditedLog();
             }
             if (!data.state().isClusterEnabled()) {

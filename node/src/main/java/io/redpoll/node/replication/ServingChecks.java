@@ -103,16 +103,18 @@ final class ServingChecks {
 
     private void checkReplicas() {
         var settings = config.get();
-        boolean areFew = settings.replicasToWrite() > 0
+        boolean areFew = settings.replicasToWriteMin() > 0
                 && settings.lagSecondsMax() > 0
-                && replicas.countInSync(settings.lagSecondsMax(), nowNs()) < settings.replicasToWrite();
+                && replicas.countInSync(settings.lagSecondsMax(), nowNs()) < settings.replicasToWriteMin();
         setIf(ServingState.FEW_REPLICAS, role.isMaster() && (areFew || lacksReplicasWithRoom()));
     }
 
     /// In strict mode, a write that too few replicas can store would hold back all later replies, also those to reads.
     private boolean lacksReplicasWithRoom() {
         var settings = gates.strictConfig();
-        return settings.needsDisk() && replicas.isAnyDiskFull() && replicas.nodesWithRoom() < settings.replicas();
+        return settings.requiresDiskDurability()
+                && replicas.isAnyDiskFull()
+                && replicas.nodesWithRoom() < settings.requiredReplicas();
     }
 
     private void checkQuorum() {
@@ -123,11 +125,13 @@ final class ServingChecks {
         boolean needsNone = !settings.isStrict() || !role.isMaster();
         var quorum = replicas.quorum();
         if (needsNone
-                || (isSavedHere && quorum.answeringReplicas(nowNs - SILENCE_NS_MAX, settings) >= settings.replicas())) {
+                || (isSavedHere
+                        && quorum.answeringReplicas(nowNs - SILENCE_NS_MAX, settings) >= settings.requiredReplicas())) {
             connectedAtNs = nowNs;
         }
         if (needsNone
-                || (isSavedHere && quorum.answeringVoters(nowNs - SILENCE_NS_MAX, settings) >= settings.replicas())) {
+                || (isSavedHere
+                        && quorum.answeringVoters(nowNs - SILENCE_NS_MAX, settings) >= settings.requiredReplicas())) {
             completeAtNs = nowNs;
         }
         setIf(

@@ -130,7 +130,7 @@ public final class ShardMember implements AutoCloseable {
                 standalone::isMonitoredReplica,
                 this::replaceLink);
         links = new MasterLinks(data, identity, self, peers, config, redisMasters, lease, dataLoss);
-        data.journal().file().onDurable(position -> links.onDurable());
+        data.journal().file().addDurableListener(position -> links.onDurable());
 
         // The role.
         var pause = new FailoverPause(state, data.pauses(), timer);
@@ -335,7 +335,7 @@ public final class ShardMember implements AutoCloseable {
 
     /// The number that `min-replicas-to-write` asks for.
     public int replicasToWrite() {
-        return config.get().replicasToWrite();
+        return config.get().replicasToWriteMin();
     }
 
     public ConnectedReplicas replicas() {

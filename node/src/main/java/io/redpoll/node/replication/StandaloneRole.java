@@ -127,7 +127,7 @@ final class StandaloneRole {
             return;
         }
         boolean isOld = endsInAnotherEpoch(role.masterEpoch(), loaded)
-                || (loaded != null && loaded.outdated())
+                || (loaded != null && loaded.isOutdated())
                 || (hasSentinels() && beginsWithRdbFile(loaded));
         if (isOld) {
             effects.caughtUp(false);
@@ -142,7 +142,7 @@ final class StandaloneRole {
             effects.holdCommands();
             return;
         }
-        if (loaded != null && loaded.edited()) {
+        if (loaded != null && loaded.isEdited()) {
             epoch = Math.max(epoch, loaded.lastEpoch() + 1);
         }
         var coordinator = role.ownCoordinator();
@@ -151,7 +151,7 @@ final class StandaloneRole {
                 ? hasSentinels() || !data.journal().epochs().starts().isEmpty()
                 : data.journal().epochs().epoch() > epoch;
         epoch = Math.max(epoch, data.journal().epochs().epoch());
-        boolean isMemoryLost = strict.isInMemory() && (loaded == null || !loaded.edited());
+        boolean isMemoryLost = strict.usesMemoryDurability() && (loaded == null || !loaded.isEdited());
         if (isFromSnapshot || isOld || isMemoryLost) {
             coordinator += EpochTables.FROM_SNAPSHOT;
         }
@@ -166,19 +166,19 @@ final class StandaloneRole {
         if (hasSentinels()) {
             return isOld || strict.isStrict();
         }
-        return isOld && loaded != null && loaded.found() && !identity.hasAppointedItself();
+        return isOld && loaded != null && loaded.hasFiles() && !identity.hasAppointedItself();
     }
 
     /// Whether the append-only file does not end in the epoch in which this node was the master: the node was
     /// killed between a full resynchronization and the end of the first rewrite, so that the file has the data
     /// from before. Its epoch is higher if REPLICAOF has named a master with a lower one.
     private static boolean endsInAnotherEpoch(long masterEpoch, @Nullable AofLoadResult loaded) {
-        return loaded != null && !loaded.edited() && masterEpoch > 0 && loaded.lastEpoch() != masterEpoch;
+        return loaded != null && !loaded.isEdited() && masterEpoch > 0 && loaded.lastEpoch() != masterEpoch;
     }
 
     /// Whether the append-only file has no epoch, because it was made from an RDB file of unknown age.
     private static boolean beginsWithRdbFile(@Nullable AofLoadResult loaded) {
-        return loaded != null && loaded.edited() && loaded.lastEpoch() == 0;
+        return loaded != null && loaded.isEdited() && loaded.lastEpoch() == 0;
     }
 
     /// Whether sentinels have watched this node, even if they do not reach it now. Any thread may ask.

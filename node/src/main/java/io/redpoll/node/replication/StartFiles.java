@@ -24,17 +24,17 @@ record StartFiles(boolean areComplete, @Nullable Position end, Position journalE
         boolean isSound = loaded != null
                 && !data.recovery().missingWrites().hasSkippedInLoad()
                 && EpochTables.isComplete(loaded, identity.shardId());
-        boolean areComplete = loaded != null && isSound && !loaded.outdated() && !strict.isInMemory();
+        boolean areComplete = loaded != null && isSound && !loaded.isOutdated() && !strict.usesMemoryDurability();
         Position end;
-        if (loaded == null || (loaded.edited() && loaded.lastEpoch() == 0)) {
+        if (loaded == null || (loaded.isEdited() && loaded.lastEpoch() == 0)) {
             end = endOfRdbFile(data, identity);
-        } else if (loaded.edited()) {
+        } else if (loaded.isEdited()) {
             end = endOfEditedLog(loaded, identity, strict);
         } else {
             end = isSound && !areComplete ? data.endOfWrites() : null;
         }
         return new StartFiles(
-                areComplete, end, data.position(), data.journal().file().generation(), identity.shardId());
+                areComplete, end, data.position(), data.journal().file().resetGeneration(), identity.shardId());
     }
 
     private static @Nullable Position endOfRdbFile(LocalData data, NodeIdentity identity) {
@@ -50,7 +50,7 @@ record StartFiles(boolean areComplete, @Nullable Position end, Position journalE
     /// node has never promised is from the files of another one.
     private static @Nullable Position endOfEditedLog(AofLoadResult loaded, NodeIdentity identity, StrictConfig strict) {
         return !strict.isStrict() && loaded.lastEpoch() <= identity.promisedEpoch()
-                ? position(loaded.lastEpoch(), loaded.end())
+                ? position(loaded.lastEpoch(), loaded.endPosition())
                 : null;
     }
 
@@ -61,7 +61,7 @@ record StartFiles(boolean areComplete, @Nullable Position end, Position journalE
     /// [#end()], as long as the node has the data of these files and is in the same shard.
     Optional<Position> endIfUnchanged(LocalData data, NodeIdentity identity) {
         boolean isUnchanged = data.position().equals(journalEnd)
-                && data.journal().file().generation() == generation
+                && data.journal().file().resetGeneration() == generation
                 && identity.shardId().equals(shardId)
                 && !data.recovery().missingWrites().any();
         return isUnchanged ? Optional.ofNullable(end) : Optional.empty();

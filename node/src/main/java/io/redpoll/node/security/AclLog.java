@@ -85,7 +85,7 @@ public final class AclLog {
         var description = describe.apply(client);
         long nowMs = clock.nowMs();
         synchronized (this) {
-            var before = entries.remove(
+            var before = entries.removeNewestMatch(
                     entry -> entry.isSame(denial, context, user) && nowMs - entry.updatedMs <= COUNTED_TOGETHER_MS);
             entries.add(
                     before == null

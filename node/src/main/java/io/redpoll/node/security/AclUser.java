@@ -75,7 +75,7 @@ public final class AclUser implements Authorization.UserWithRules {
     /// The heap that a user takes without its rules. The configuration has a second copy of its text, and
     /// CONFIG REWRITE a quoted one.
     static long ownBytes(String name) {
-        return OBJECT_BYTES + 2 * (name.length() + ConfigWords.escapeLength(name));
+        return OBJECT_BYTES + 2 * (name.length() + ConfigWords.escapeOverheadMax(name));
     }
 
     /// An estimate of the heap that the user takes.

@@ -180,7 +180,7 @@ final class CommandRules {
     /// A rule for a first argument is also in [#firstArguments].
     private static long bytesOf(String rule) {
         long bytes = STRING_BYTES + rule.length();
-        return rule.contains("|") ? 3 * bytes + 2 * ConfigWords.escapeLength(rule) : bytes;
+        return rule.contains("|") ? 3 * bytes + 2 * ConfigWords.escapeOverheadMax(rule) : bytes;
     }
 
     /// The format of ACL LIST.

@@ -31,7 +31,7 @@ public final class ConfiguredLimits implements ServerLimits {
     public ConfiguredLimits(Config config, KeyspaceConfig keyspace, Users users) {
         this.keyspace = keyspace;
         this.users = users;
-        server = config.follow(ServerConfig::of, this::change);
+        server = config.subscribe(ServerConfig::of, this::change);
         if (server.clientsMax() > clientsMaxByDescriptors) {
             LOG.log(
                     Level.WARNING,
@@ -42,7 +42,7 @@ public final class ConfiguredLimits implements ServerLimits {
                         Integer.toString(clientsMaxByDescriptors),
                         Long.toString(FileDescriptors.OPEN_FILES_MAX)
                     });
-            server = ServerConfig.reduceClients(config, clientsMaxByDescriptors);
+            server = ServerConfig.lowerMaxclients(config, clientsMaxByDescriptors);
         }
         logHeapLimit(server);
     }
@@ -76,7 +76,7 @@ public final class ConfiguredLimits implements ServerLimits {
 
     @Override
     public long idleSeconds() {
-        return server.timeoutSeconds();
+        return server.idleTimeoutSeconds();
     }
 
     @Override
@@ -86,7 +86,7 @@ public final class ConfiguredLimits implements ServerLimits {
 
     @Override
     public long queryBytesMax() {
-        return server.queryBytesMax();
+        return server.queryBufferBytesMax();
     }
 
     @Override
@@ -108,7 +108,7 @@ public final class ConfiguredLimits implements ServerLimits {
 
     @Override
     public long clientMemoryMax() {
-        return server.clientMemory().bytesMax(keyspace.maxmemoryBytes());
+        return server.clientMemoryLimit().bytesMax(keyspace.maxmemoryBytes());
     }
 
     @Override
@@ -130,7 +130,7 @@ public final class ConfiguredLimits implements ServerLimits {
     /// Protected mode, as in Redis: it does not apply if the operator has configured bind addresses or a password.
     @Override
     public boolean onlyLoopback() {
-        return server.protectedMode() && users.defaultUser().needsNoPassword() && server.bindsByDefault();
+        return server.isProtectedMode() && users.defaultUser().needsNoPassword() && server.hasDefaultBind();
     }
 
     /// `client-output-buffer-limit pubsub`, the hard limit; 0 is none.

@@ -18,7 +18,7 @@ public final class CpuSection implements InfoSection {
     public void write(InfoLines to) {
         ProcessorTime spent;
         try {
-            spent = ProcessorTime.spent();
+            spent = ProcessorTime.readCurrent();
         } catch (IOException e) {
             return;
         }

@@ -53,7 +53,7 @@ public final class Info {
         var lines = new InfoLines(output);
         for (var section : sections) {
             if (all || (defaults && section.isDefault()) || wanted.contains(Ascii.toLowerCase(section.title()))) {
-                section.write(lines.title(section.title()));
+                section.write(lines.beginSection(section.title()));
             }
         }
     }

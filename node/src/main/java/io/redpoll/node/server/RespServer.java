@@ -176,7 +176,7 @@ public final class RespServer implements AutoCloseable {
     /// Only these are known to work. The command line, for instance, may combine its port with a new `bind`.
     public void checkNextStart(ServerConfig next, ServerConfig started) throws ConfigException {
         if (!isListening()) {
-            throw ConfigRewrite.refusal("it would listen nowhere");
+            throw ConfigRewrite.wouldNotStartError("it would listen nowhere");
         }
         var bindings = bindingsOf(next);
         if (!bindings.equals(List.of(listeners.binding(), tlsListeners.binding()))

@@ -67,7 +67,7 @@ public final class StatsSection implements InfoSection {
         this.channels = channels;
         this.tracking = tracking;
         this.currentSynchronizations = currentSynchronizations;
-        counters.atReset(() -> {
+        counters.addResetListener(() -> {
             sessions.resetCounts();
             aclLog.resetCounts();
             synchronizationsBefore = currentSynchronizations.get();
@@ -77,10 +77,10 @@ public final class StatsSection implements InfoSection {
     /// Samples the counters for the fields that show rates per second. Called periodically.
     public void sample() {
         long nowNs = System.nanoTime();
-        commands.sample(nowNs, counters.sum(loop -> loop.commands));
-        input.sample(nowNs, sessions.bytesReceived());
-        output.sample(nowNs, sessions.bytesSent());
-        reads.sample(nowNs, sessions.reads());
+        commands.addSample(nowNs, counters.sumOverLoops(loop -> loop.commandsRun));
+        input.addSample(nowNs, sessions.bytesReceived());
+        output.addSample(nowNs, sessions.bytesSent());
+        reads.addSample(nowNs, sessions.reads());
     }
 
     @Override
@@ -95,7 +95,7 @@ public final class StatsSection implements InfoSection {
         var synchronizations = new Synchronizations(
                 now.full() - before.full(), now.partial() - before.partial(), now.refused() - before.refused());
         to.line("total_connections_received", sessions.received())
-                .line("total_commands_processed", counters.sum(loop -> loop.commands))
+                .line("total_commands_processed", counters.sumOverLoops(loop -> loop.commandsRun))
                 .line("instantaneous_ops_per_sec", commands.perSecond())
                 .line("total_net_input_bytes", sessions.bytesReceived())
                 .line("total_net_output_bytes", sessions.bytesSent())
@@ -121,8 +121,8 @@ public final class StatsSection implements InfoSection {
                 .line("client_output_buffer_limit_disconnections", sessions.outputLimitDisconnections())
                 .line("total_eviction_exceeded_time", 0)
                 .line("current_eviction_exceeded_time", 0)
-                .line("keyspace_hits", counters.sum(loop -> loop.hits))
-                .line("keyspace_misses", counters.sum(loop -> loop.misses))
+                .line("keyspace_hits", counters.sumOverLoops(loop -> loop.keyspaceHits))
+                .line("keyspace_misses", counters.sumOverLoops(loop -> loop.keyspaceMisses))
                 .line("pubsub_channels", channels.channelCount())
                 .line("pubsub_patterns", channels.patternCount())
                 .line("pubsubshard_channels", channels.shardChannelCount())
@@ -138,7 +138,7 @@ public final class StatsSection implements InfoSection {
                 .line("active_defrag_key_misses", defrag.keysStayed())
                 .line("total_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.totalNs()))
                 .line("current_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.roundNs()));
-        long commandUs = counters.sum(loop -> loop.ofCommands.totalUs());
+        long commandUs = counters.sumOverLoops(loop -> loop.commandCounters.totalUs());
         to.line("eventloop_cycles", sessions.reads())
                 .line("eventloop_duration_sum", commandUs)
                 .line("eventloop_duration_cmd_sum", commandUs)
@@ -148,7 +148,7 @@ public final class StatsSection implements InfoSection {
                 .line("tracking_total_items", tracking == null ? 0 : tracking.itemCount())
                 .line("tracking_total_prefixes", tracking == null ? 0 : tracking.prefixCount())
                 .line("unexpected_error_replies", 0)
-                .line("total_error_replies", counters.errors())
+                .line("total_error_replies", counters.totalErrorCount())
                 .line("dump_payload_sanitizations", 0)
                 .line("total_reads_processed", sessions.reads())
                 .line("total_writes_processed", sessions.writes())

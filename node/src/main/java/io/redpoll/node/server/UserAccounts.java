@@ -40,14 +40,14 @@ public final class UserAccounts implements AutoCloseable {
     public UserAccounts(Config config, Path directory, Clock clock) throws IOException {
         this.config = config;
         var aclConfig = AclConfig.of(config);
-        audit = aclConfig.auditLog().isEmpty()
+        audit = aclConfig.auditLogFile().isEmpty()
                 ? new AuditLog()
-                : new AuditLog(directory.resolve(aclConfig.auditLog()), clock);
+                : new AuditLog(directory.resolve(aclConfig.auditLogFile()), clock);
         log = new AclLog(() -> AclConfig.of(config).logLengthMax(), ClientLine::of, clock, audit);
         users = new Users(log, () -> AclConfig.of(config).allowsAllChannels());
         users.requirePassword(SecurityConfig.of(config).passwords());
-        users.requireClusterSecret(config.follow(ClusterConfig::secrets, users::requireClusterSecret));
-        file = aclConfig.file().isEmpty() ? null : new AclFile(directory.resolve(aclConfig.file()));
+        users.requireClusterSecret(config.subscribe(ClusterConfig::secrets, users::requireClusterSecret));
+        file = aclConfig.aclFile().isEmpty() ? null : new AclFile(directory.resolve(aclConfig.aclFile()));
     }
 
     public Users users() {
@@ -74,9 +74,9 @@ public final class UserAccounts implements AutoCloseable {
                         (session, name, isPattern) -> session.user() != user || user.maySubscribe(name, isPattern)),
                 this::storeInConfig,
                 cluster);
-        config.follow(SecurityConfig::of, new PasswordChange(changes));
+        config.subscribe(SecurityConfig::of, new PasswordChange(changes));
         // A `user` line with the former password would override `requirepass`.
-        config.beforeRewrite(() -> {
+        config.addBeforeRewriteTask(() -> {
             if (!AclConfig.of(config).users().isEmpty()) {
                 storeInConfig();
             }
@@ -87,7 +87,7 @@ public final class UserAccounts implements AutoCloseable {
     /// Stores the current users in the configuration for CONFIG REWRITE, unless they are kept in `aclfile`.
     private void storeInConfig() {
         if (file == null) {
-            AclConfig.note(config, users.lines());
+            AclConfig.recordUsers(config, users.lines());
         }
     }
 
@@ -111,7 +111,7 @@ public final class UserAccounts implements AutoCloseable {
         } catch (CommandException e) {
             throw new IOException("Cannot load the users: " + e.reason(), e);
         }
-        config.checkRewrite(next -> checkNextStart(AclConfig.of(next), table));
+        config.addRewriteCheck(next -> checkNextStart(AclConfig.of(next), table));
     }
 
     /// A client cannot change the lines of users that are defined elsewhere, but it can change how they are read.
@@ -122,7 +122,7 @@ public final class UserAccounts implements AutoCloseable {
         try {
             users.requireValidWithAllChannels(file == null ? Users.described(next.users()) : file.read(), table);
         } catch (CommandException e) {
-            throw ConfigRewrite.refusal(e.reason());
+            throw ConfigRewrite.wouldNotStartError(e.reason());
         }
     }
 
@@ -145,7 +145,7 @@ public final class UserAccounts implements AutoCloseable {
             LOG.warning("requirepass has no effect, because all nodes of this cluster have the same users. To add the"
                     + " password, run ACL SETUSER default >PASSWORD on another node");
         }
-        config.afterRewrite(next -> {
+        config.addAfterRewriteTask(next -> {
             var lines = AclConfig.of(next).users();
             if (!lines.isEmpty()) {
                 changes.configured(users.checkedLines(Users.described(lines), table));

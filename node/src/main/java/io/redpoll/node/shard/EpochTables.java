@@ -48,8 +48,8 @@ public final class EpochTables {
 
     /// Whether the data that a node found on its disk is a complete, possibly old state of its shard.
     public static boolean isComplete(AofLoadResult loaded, String shard) {
-        return loaded.found()
-                && !loaded.edited()
+        return loaded.hasFiles()
+                && !loaded.isEdited()
                 && !loaded.epochs().starts().isEmpty()
                 && otherShard(loaded.epochs(), shard).isEmpty();
     }
@@ -67,7 +67,8 @@ public final class EpochTables {
     public static Position endOfWrites(EpochTable history, long end) {
         var position = Position.newBuilder().setOffset(end);
         for (var start : history.starts().reversed()) {
-            int recordBytes = Frame.sizeOf(Long.BYTES + start.coordinator().getBytes(UTF_8).length);
+            int recordBytes =
+                    Frame.sizeForPayload(Long.BYTES + start.coordinator().getBytes(UTF_8).length);
             if (!start.coordinator().endsWith(FROM_SNAPSHOT) || start.offset() + recordBytes != position.getOffset()) {
                 return position.setEpoch(start.epoch()).build();
             }
@@ -82,7 +83,7 @@ public final class EpochTables {
     /// @return -1 if the journals have no common epoch
     public static long commonOffset(EpochTable master, long end, Hello replica) {
         try {
-            return master.commonOffset(end, fromWire(replica.getHistoryList()), replica.getOffset());
+            return master.commonPrefixEnd(end, fromWire(replica.getHistoryList()), replica.getOffset());
         } catch (IllegalArgumentException disordered) {
             return -1;
         }

@@ -151,7 +151,7 @@ public final class Feed implements Quorum.Member {
     /// @return the position from which it continues; negative if it needs a snapshot
     public long resume() {
         long common = EpochTables.commonOffset(journal.epochs(), journal.end(), hello);
-        reader = journal.isActive() && common >= Math.max(0, node.resumableFrom()) ? journal.reader(common) : null;
+        reader = journal.isActive() && common >= Math.max(0, node.resumableFrom()) ? journal.openReader(common) : null;
         if (reader == null) {
             return -1;
         }
@@ -167,7 +167,7 @@ public final class Feed implements Quorum.Member {
     /// Notes the position of a snapshot. Called at the moment of the snapshot, while nothing is appended.
     public void markSnapshot() {
         journal.activate();
-        reader = journal.reader(journal.end());
+        reader = journal.openReader(journal.end());
     }
 
     /// Announces the snapshot to the replica, or ends the feed if the journal was reset meanwhile.
@@ -179,7 +179,7 @@ public final class Feed implements Quorum.Member {
             end("the journal was reset");
             return 0;
         }
-        long start = marked.end();
+        long start = marked.endPosition();
         long common = EpochTables.commonOffset(journal.epochs(), start, hello);
         send(welcome(journal.epochs().before(start))
                 .setCommonOffset(Math.max(0, common))
@@ -232,16 +232,16 @@ public final class Feed implements Quorum.Member {
     }
 
     private boolean sendPart(Reader from) {
-        if (sentBytes == from.length()) {
+        if (sentBytes == from.polledBytes()) {
             sentBytes = 0;
             if (!from.poll(BATCH_BYTES)) {
                 return false;
             }
         }
-        var part = part(from.address() + sentBytes, from.length() - sentBytes);
+        var part = part(from.polledAddress() + sentBytes, from.polledBytes() - sentBytes);
         long offset = from.position() + sentBytes;
         sentBytes += part.size();
-        send(Frames.newBuilder().setOffset(offset).setBytes(part).setMore(sentBytes < from.length()));
+        send(Frames.newBuilder().setOffset(offset).setBytes(part).setMore(sentBytes < from.polledBytes()));
         return true;
     }
 
@@ -256,14 +256,14 @@ public final class Feed implements Quorum.Member {
     /// @return false if there is more to send already
     public boolean sleep() {
         var from = Objects.requireNonNull(reader);
-        return !transport.isReady() || (sentBytes == from.length() && from.sleep(wake));
+        return !transport.isReady() || (sentBytes == from.polledBytes() && from.runOnNextAppend(wake));
     }
 
     /// Asks the replica to confirm that it still follows, if nothing was sent for a while or a reply waits for
     /// that. Sends nothing if this node is a replica that has lost its own master.
     public void sendHeartbeatIfDue() {
         if ((untilHeartbeatNs() <= 0 || progress.isConfirmationDue()) && node.upstream() != null) {
-            send(Frames.newBuilder().setOffset(reader == null ? 0 : reader.end()));
+            send(Frames.newBuilder().setOffset(reader == null ? 0 : reader.endPosition()));
         }
     }
 

@@ -24,11 +24,11 @@ public final class JournalGate implements ReplyGate {
     public JournalGate(Journal journal, BooleanSupplier isTransitory) {
         this.journal = journal;
         this.isTransitory = isTransitory;
-        journal.file().onDurable(position -> {
+        journal.file().addDurableListener(position -> {
             held.release();
             releaseReserved();
         });
-        journal.file().onReserved(this::releaseReserved);
+        journal.file().setReservedEndListener(this::releaseReserved);
     }
 
     private void releaseReserved() {
@@ -58,7 +58,7 @@ public final class JournalGate implements ReplyGate {
     }
 
     boolean isHolding() {
-        return journal.file().hasFile() && journal.fsync() == Fsync.ALWAYS && !isTransitory.getAsBoolean();
+        return journal.file().hasFile() && journal.fsyncPolicy() == Fsync.ALWAYS && !isTransitory.getAsBoolean();
     }
 
     /// Whether the journal, up to this position, is as durable as `appendfsync` requires.

@@ -52,7 +52,7 @@ public final class MasterCheck {
                 && welcome.getUpstreamList().stream().allMatch(Ids::isValid)
                 && Epochs.isPlausible(welcome.getEpoch())
                 && LongStream.of(welcome.getStartOffset(), welcome.getCommonOffset())
-                        .allMatch(number -> number >= 0 && number <= EpochTable.NUMBER_MAX)
+                        .allMatch(number -> number >= 0 && number <= EpochTable.EPOCH_OR_OFFSET_MAX)
                 && welcome.getHistoryList().stream()
                         .allMatch(start -> EpochTable.isStorable(start.getEpoch(), start.getCoordinator())
                                 && Epochs.isPlausible(start.getEpoch())
@@ -123,7 +123,7 @@ public final class MasterCheck {
     /// The position up to which the journal here is the same as the master's; 0 or less if there is none.
     /// The master itself reports no common history to a replica that asks for a full copy.
     long commonOffset(EpochTable history) {
-        return journal.epochs().commonOffset(journal.end(), history, Long.MAX_VALUE);
+        return journal.epochs().commonPrefixEnd(journal.end(), history, Long.MAX_VALUE);
     }
 
     /// Returns why following the master could lose data of this node; null if it cannot.

@@ -31,7 +31,7 @@ public final class NodeIdentity {
 
     /// Reads the identity from the directory, or creates a new one if there is none.
     public static NodeIdentity open(Path directory, Disk disk, RandomGenerator random) throws IOException {
-        return new NodeIdentity(directory, disk, NodeState.open(directory, disk, random));
+        return new NodeIdentity(directory, disk, NodeState.readOrCreate(directory, disk, random));
     }
 
     public String nodeId() {

@@ -56,7 +56,7 @@ public final class StrictAgreement {
     /// The configured `k`; 0 if replies do not wait for replicas.
     public int replicas() {
         var settings = config;
-        return settings.isStrict() ? settings.replicas() : 0;
+        return settings.isStrict() ? settings.requiredReplicas() : 0;
     }
 
     /// The version of the voters that this master obeys.
@@ -118,8 +118,9 @@ public final class StrictAgreement {
         }
         reliedOn = Math.max(reliedOn, reliedOn(replicas));
         var reached = barrier();
-        var durability = config.hasFile() ? config.durability() : Durability.MEMORY;
-        if (!config.needsDisk() || (journal.file().hasFile() && journal.file().durable() >= reached.position())) {
+        var durability = config.isAppendOnly() ? config.durability() : Durability.MEMORY;
+        if (!config.requiresDiskDurability()
+                || (journal.file().hasFile() && journal.file().durable() >= reached.position())) {
             reply.addHolders(self);
         }
         return reply.addAllHolders(quorum.holdersSince(reached.atNs(), reached.position(), durability));

@@ -65,11 +65,11 @@ public final class StrictGate implements ReplyGate {
         this.agreement = agreement;
         this.state = state;
         this.clock = clock;
-        journal.file().onDurable(position -> release());
+        journal.file().addDurableListener(position -> release());
     }
 
     public void configure(StrictConfig next) {
-        boolean givesLeases = next.isStrict() && next.reads() == Reads.LEASE;
+        boolean givesLeases = next.isStrict() && next.readMode() == Reads.LEASE;
         if (givesLeases && quorum.leaseMs() == 0) {
             quorum.leaseMs(Lease.MS);
             leasesSinceNs = clock.nowNs();
@@ -122,7 +122,7 @@ public final class StrictGate implements ReplyGate {
         long madeAtNs = clock.nowNs();
         long position = journal.end();
         boolean isSafe = isSafe(position, madeAtNs);
-        if (!isSafe || !quorum.isConfirmed(madeAtNs - LEASE_NS / 2, settings.replicas())) {
+        if (!isSafe || !quorum.isConfirmed(madeAtNs - LEASE_NS / 2, settings.requiredReplicas())) {
             quorum.confirm(madeAtNs);
         }
         return isSafe ? null : held.reply(masterPeriod, position, madeAtNs);
@@ -131,7 +131,7 @@ public final class StrictGate implements ReplyGate {
     private boolean isSafe(long position, long madeAtNs) {
         var settings = config;
         return settings.isStrict()
-                ? agreement.isEnough(settings.replicas())
+                ? agreement.isEnough(settings.requiredReplicas())
                         && isReplicated(position, settings)
                         && isConfirmed(madeAtNs, settings)
                 : journalGate.isSafe(position);
@@ -140,17 +140,17 @@ public final class StrictGate implements ReplyGate {
     private boolean isReplicated(long position, StrictConfig settings) {
         boolean isStoredLocally = settings.durability() == Durability.MEMORY
                 || (journal.file().hasFile() && position <= journal.file().durable());
-        return isStoredLocally && quorum.holders(position, settings.durability()) >= settings.replicas();
+        return isStoredLocally && quorum.holders(position, settings.durability()) >= settings.requiredReplicas();
     }
 
     private boolean isConfirmed(long madeAtNs, StrictConfig settings) {
-        return quorum.isConfirmed(madeAtNs, settings.replicas())
-                || (settings.reads() == Reads.LEASE && hasLease(settings));
+        return quorum.isConfirmed(madeAtNs, settings.requiredReplicas())
+                || (settings.readMode() == Reads.LEASE && hasLease(settings));
     }
 
     private boolean hasLease(StrictConfig settings) {
         long sinceNs = clock.nowNs() - LEASE_NS;
-        return quorum.isConfirmed(sinceNs - leasesSinceNs > 0 ? sinceNs : leasesSinceNs, settings.replicas());
+        return quorum.isConfirmed(sinceNs - leasesSinceNs > 0 ? sinceNs : leasesSinceNs, settings.requiredReplicas());
     }
 
     /// Whether all writes up to a position are as safe as the mode requires.

@@ -119,7 +119,7 @@ final class ChunkChain {
 
     /// The size of the block for this many bytes. Large ones get no extra room, because they do not grow.
     private int blockBytes(long bytes) {
-        return Math.toIntExact(bytes <= bytesMax ? SizeClass.round(bytes) : bytes);
+        return Math.toIntExact(bytes <= bytesMax ? SizeClass.roundUp(bytes) : bytes);
     }
 
     /// Links a chunk between two neighbours, or at an end if one of them is 0.
@@ -408,7 +408,7 @@ final class ChunkChain {
         long bytes = 0;
         long sampled = 0;
         for (long chunk = head(home); chunk != 0 && sampled < samples; chunk = ListChunk.next(chunk)) {
-            bytes += SizeClass.round(ListChunk.bytes(chunk));
+            bytes += SizeClass.roundUp(ListChunk.bytes(chunk));
             sampled++;
         }
         return SizeEstimate.of(bytes, sampled, chunks(home));

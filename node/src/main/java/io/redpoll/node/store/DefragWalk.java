@@ -77,11 +77,11 @@ final class DefragWalk {
     }
 
     long moved() {
-        return mover.moved();
+        return mover.movedCount();
     }
 
     long stayed() {
-        return mover.stayed();
+        return mover.skippedCount();
     }
 
     private void moveSlot(int slot, BooleanSupplier stop) {
@@ -97,7 +97,7 @@ final class DefragWalk {
                 if (root == 0) {
                     return;
                 }
-                position = segments.move(mover, root, position, BlockMover.STEP, this::moveKey);
+                position = segments.move(mover, root, position, BlockMover.BLOCKS_PER_STEP, this::moveKey);
                 database.words.set(slot, segments.root());
             } finally {
                 databases.locks().unlock(slot);

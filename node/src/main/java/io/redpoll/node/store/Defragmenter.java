@@ -121,9 +121,10 @@ public final class Defragmenter implements AutoCloseable {
     /// Wakes the defragmenter's thread if too much memory is wasted. Called periodically by a thread that also runs
     /// other checks, because every additional thread that polls costs an idle process CPU time.
     public void wakeIfDue() {
-        wasteLeftBytes = Math.min(wasteLeftBytes, slab.wasted());
+        wasteLeftBytes = Math.min(wasteLeftBytes, slab.wastedBytes());
         keyspace.evictionLimit().countFreeSpace(wasteLeftBytes);
-        boolean hasMoreWaste = slab.wasted() - wasteLeftBytes >= config.defrag().ignoreBytes();
+        boolean hasMoreWaste =
+                slab.wastedBytes() - wasteLeftBytes >= config.defrag().ignoreBytes();
         if (isSleeping
                 && (hasMoreWaste || MemoryCeiling.PROCESS.isNearCeiling() || System.nanoTime() - sleepsUntilNs >= 0)
                 && isDue()) {
@@ -150,8 +151,8 @@ public final class Defragmenter implements AutoCloseable {
         if (ceiling.bytes() > 0 && loaded.reclaiming() > 0 && !ceiling.hasRoom(ceiling.bytes() / 2)) {
             loaded.reclaimer().awaitEnd();
         }
-        boolean isShortOfMemory = !ceiling.hasRoom(ceiling.bytes() / 4) && !ceiling.hasRoom(slab.wasted());
-        if (isShortOfMemory || Swap.PROCESS.isNeeded(ceiling.bytes() / 8) || isMostlyWaste()) {
+        boolean isShortOfMemory = !ceiling.hasRoom(ceiling.bytes() / 4) && !ceiling.hasRoom(slab.wastedBytes());
+        if (isShortOfMemory || Swap.PROCESS.isNeededFor(ceiling.bytes() / 8) || isMostlyWaste()) {
             compactAfterReplay(loaded, releaseReplayCaches);
         }
     }
@@ -159,12 +160,12 @@ public final class Defragmenter implements AutoCloseable {
     /// For a process without a ceiling. Looks only at some calls, because that takes locks.
     private boolean isMostlyWaste() {
         return ThreadLocalRandom.current().nextInt(CALLS_PER_CHECK) == 0
-                && slab.wasted() - replayWasteLeftBytes > Math.max(UNLIMITED_WASTE_BYTES_MAX, slab.used());
+                && slab.wastedBytes() - replayWasteLeftBytes > Math.max(UNLIMITED_WASTE_BYTES_MAX, slab.usedBytes());
     }
 
     /// Rounds that free little take at most half of a replay's time.
     private synchronized void compactAfterReplay(Keyspace loaded, Runnable releaseReplayCaches) {
-        replayWasteLeftBytes = Math.min(replayWasteLeftBytes, slab.wasted());
+        replayWasteLeftBytes = Math.min(replayWasteLeftBytes, slab.wastedBytes());
         long beganNs = System.nanoTime();
         boolean mayRun = beganNs - replayPausesUntilNs >= 0
                 || (wasReplayRoundWorthwhile && MemoryCeiling.PROCESS.isNearCeiling());
@@ -174,7 +175,7 @@ public final class Defragmenter implements AutoCloseable {
             long nowNs = System.nanoTime();
             replayPausesUntilNs =
                     nowNs + (long) ((nowNs - beganNs) * (wasReplayRoundWorthwhile ? REPLAY_SHARE_MIN : 1));
-            replayWasteLeftBytes = slab.wasted();
+            replayWasteLeftBytes = slab.wastedBytes();
         }
     }
 
@@ -183,16 +184,17 @@ public final class Defragmenter implements AutoCloseable {
         var ceiling = MemoryCeiling.PROCESS;
         if (!ceiling.hasRoom(ceiling.bytes() / 4)
                 && hasNewWaste(wasteLeftBytes)
-                && (ceiling.isNearCeiling() || slab.wasted() > Math.max(ceiling.roomBytes(), slab.used() / 4))) {
+                && (ceiling.isNearCeiling()
+                        || slab.wastedBytes() > Math.max(ceiling.roomBytes(), slab.usedBytes() / 4))) {
             compactNewWaste();
         }
     }
 
     private synchronized void compactNewWaste() {
-        wasteLeftBytes = Math.min(wasteLeftBytes, slab.wasted());
+        wasteLeftBytes = Math.min(wasteLeftBytes, slab.wastedBytes());
         if (needsRound(wasteLeftBytes)) {
             round();
-            wasteLeftBytes = slab.wasted();
+            wasteLeftBytes = slab.wastedBytes();
         }
     }
 
@@ -206,7 +208,7 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     private boolean hasNewWaste(long leftBytes) {
-        return slab.wasted() - leftBytes >= Math.max(REPLAY_WASTE_BYTES_MIN, slab.used() / 32);
+        return slab.wastedBytes() - leftBytes >= Math.max(REPLAY_WASTE_BYTES_MIN, slab.usedBytes() / 32);
     }
 
     private void run() {
@@ -215,7 +217,7 @@ public final class Defragmenter implements AutoCloseable {
                 isSleeping = true;
                 LockSupport.park(this);
                 isSleeping = false;
-                boolean isForced = isPurging && config.defrag().active();
+                boolean isForced = isPurging && config.defrag().isActive();
                 if (isPurging || MemoryCeiling.PROCESS.isNearCeiling()) {
                     keyspace.trimEmptyDatabases();
                 }
@@ -223,7 +225,7 @@ public final class Defragmenter implements AutoCloseable {
                 while ((isDue() || (isForced && !closed)) && round()) {
                     periods = 1;
                 }
-                wasteLeftBytes = slab.wasted();
+                wasteLeftBytes = slab.wastedBytes();
                 sleepsUntilNs = System.nanoTime() + PERIOD_NS * periods;
             }
         } catch (RuntimeException e) {
@@ -232,13 +234,13 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     private boolean isDue() {
-        return !closed && (isUrgent() || config.defrag().isDue(slab.used(), slab.reserved()));
+        return !closed && (isUrgent() || config.defrag().isDue(slab.usedBytes(), slab.reservedBytes()));
     }
 
     /// Whether the process has little memory left, or less than is wasted. Defragmentation then runs without pauses,
     /// whatever is configured, because writes would soon be refused.
     private boolean isUrgent() {
-        return MemoryCeiling.PROCESS.isNearCeiling() || !MemoryCeiling.PROCESS.hasRoom(slab.wasted());
+        return MemoryCeiling.PROCESS.isNearCeiling() || !MemoryCeiling.PROCESS.hasRoom(slab.wastedBytes());
     }
 
     /// Empties some regions; returns whether that freed enough memory.
@@ -254,7 +256,7 @@ public final class Defragmenter implements AutoCloseable {
             NativeHeap.trim();
         }
         releaseCaches.run();
-        var sparse = slab.evacuate(SPARSE_SHARE_MAX, Math.max(ROUND_BYTES_MIN, slab.used() / 8));
+        var sparse = slab.beginEvacuation(SPARSE_SHARE_MAX, Math.max(ROUND_BYTES_MIN, slab.usedBytes() / 8));
         boolean worthwhile = sparse != null && walk(walked, sparse, isForReplay, isUrgent);
         slab.discardEmptyRegions();
         if (!worthwhile && isUrgent) {
@@ -269,7 +271,7 @@ public final class Defragmenter implements AutoCloseable {
 
     /// Moves some data into files if the process is at its memory limit; returns whether that emptied regions.
     private boolean swapOut() {
-        var resident = slab.swapOut();
+        var resident = slab.beginSwapOut();
         if (resident == null) {
             return false;
         }
@@ -284,12 +286,12 @@ public final class Defragmenter implements AutoCloseable {
         long began = System.nanoTime();
         resumedNs = began;
         var access = walked.access();
-        var freed = slab.cache();
+        var freed = slab.openCache();
         int emptied;
         try {
             var walk = access.defragWalk(freed, evacuation, isForReplay ? () -> {} : () -> throttle(began));
             moveOtherBlocks.accept(evacuation);
-            walk.run(() -> closed || !(config.defrag().active() || isUrgent));
+            walk.run(() -> closed || !(config.defrag().isActive() || isUrgent));
             addToStatistics(walk, System.nanoTime() - began);
         } finally {
             freed.close();
@@ -297,9 +299,9 @@ public final class Defragmenter implements AutoCloseable {
             emptied = evacuation.end();
         }
         LOG.log(Level.FINE, "Active defragmentation has freed {0} of {1} memory regions", new Object[] {
-            emptied, evacuation.regions()
+            emptied, evacuation.regionCount()
         });
-        return emptied > evacuation.regions() / 2;
+        return emptied > evacuation.regionCount() / 2;
     }
 
     /// Pauses between two steps, to stay below the configured share of the processor.
@@ -309,8 +311,9 @@ public final class Defragmenter implements AutoCloseable {
         if (worked < WORK_NS) {
             return;
         }
-        int percent =
-                isUrgent() ? 100 : config.defrag().effortPercent(slab.used(), slab.reserved(), config.maxmemoryBytes());
+        int percent = isUrgent()
+                ? 100
+                : config.defrag().effortPercent(slab.usedBytes(), slab.reservedBytes(), config.maxmemoryBytes());
         var before = statistics;
         statistics = new Statistics(
                 percent,

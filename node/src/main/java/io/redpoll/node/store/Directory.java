@@ -80,7 +80,7 @@ final class Directory {
 
     /// The size of a directory in bytes, computed from its word.
     static long blockBytes(long word) {
-        return SizeClass.round(bytes(depth(word)));
+        return SizeClass.roundUp(bytes(depth(word)));
     }
 
     private static long bytes(int depth) {

@@ -62,13 +62,15 @@ final class Eviction {
     /// evictionTimeLimitUs), it grows linearly up to half a millisecond, then by 15 per cent for each step. It is
     /// two minutes at 99, and unlimited at 100.
     private long tenacityNs() {
-        int tenacity = config.tenacity();
+        int tenacity = config.evictionTenacity();
         if (tenacity == KeyspaceConfig.TENACITY_MAX) {
             return FOREVER_NS;
         }
-        return tenacity <= KeyspaceConfig.TENACITY
+        return tenacity <= KeyspaceConfig.TENACITY_DEFAULT
                 ? tenacity * STEP_NS
-                : (long) (KeyspaceConfig.TENACITY * STEP_NS * Math.pow(1.15, tenacity - KeyspaceConfig.TENACITY));
+                : (long) (KeyspaceConfig.TENACITY_DEFAULT
+                        * STEP_NS
+                        * Math.pow(1.15, tenacity - KeyspaceConfig.TENACITY_DEFAULT));
     }
 
     /// Like [#run()], but without a time limit.
@@ -262,7 +264,7 @@ final class Eviction {
 
     /// The key with the highest score is evicted first.
     private long score(EvictionPolicy policy, long record) {
-        if (policy.countsUses()) {
+        if (policy.tracksFrequency()) {
             return -access.frequency(record);
         }
         return policy == EvictionPolicy.VOLATILE_TTL

@@ -55,7 +55,7 @@ public final class EvictionLimit {
     /// Whether the data is above the limit, by the exact count of all threads.
     boolean isExceededExactly() {
         long limit = bytes();
-        return limit != NONE && usage.isAbove(limit, slab.usedExactly());
+        return limit != NONE && usage.isAbove(limit, slab.exactUsedBytes());
     }
 
     /// How much data this node can receive at once: so that a cache keeps most of its keys, or else so that a tenth
@@ -64,7 +64,7 @@ public final class EvictionLimit {
         long limit = bytes();
         return limit == NONE
                 ? OptionalLong.empty()
-                : OptionalLong.of(isCache() ? limit / 4 : Math.max(0, limit - limit / 10 - slab.used()));
+                : OptionalLong.of(isCache() ? limit / 4 : Math.max(0, limit - limit / 10 - slab.usedBytes()));
     }
 
     /// Adapts the limit to the memory that everything else in the process leaves to the allocator. At least a ninth of
@@ -77,7 +77,7 @@ public final class EvictionLimit {
         long room = MemoryCeiling.PROCESS.bytesUntilNearCeiling();
         if (room != seenRoomBytes || shortage.isShort()) {
             seenRoomBytes = room;
-            long available = slab.reserved() + room;
+            long available = slab.reservedBytes() + room;
             long forData = available - Math.max(available / 9, lastingWasteBytes + available / 16);
             boolean isLasting = shortage.update(forData < FITTING_BYTES_MAX / 2, nowMs) > SHORTAGE_MS_MAX;
             fittingBytes = Math.clamp(forData, FITTING_BYTES_MAX / (isLasting ? 16 : 2), FITTING_BYTES_MAX);
@@ -86,7 +86,7 @@ public final class EvictionLimit {
 
     /// Whether the data has passed the limit by so much that it takes the memory of the heap and the buffers.
     public boolean isFarExceeded() {
-        return slab.used() > DATA_BYTES_MAX;
+        return slab.usedBytes() > DATA_BYTES_MAX;
     }
 
     /// Whether any key may be evicted, so that there is always room in the end.
@@ -102,8 +102,8 @@ public final class EvictionLimit {
     void countFreeSpace(long wasteLeftBytes) {
         lastingWasteBytes = wasteLeftBytes;
         long configured = config.maxmemoryBytes();
-        countedBytes = isCache() && config.defrag().active() && configured >= FRAGMENTED_BYTES_MIN
-                ? Math.max(0, Math.min(slab.wasted(), slab.reserved() - configured) - configured / 10)
+        countedBytes = isCache() && config.defrag().isActive() && configured >= FRAGMENTED_BYTES_MIN
+                ? Math.max(0, Math.min(slab.wastedBytes(), slab.reservedBytes() - configured) - configured / 10)
                 : 0;
     }
 }

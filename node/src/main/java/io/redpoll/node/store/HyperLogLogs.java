@@ -227,7 +227,7 @@ public final class HyperLogLogs {
     }
 
     private int bytesMax() {
-        return (int) Math.min(access.encodings().hyperLogLogBytesMax(), Integer.MAX_VALUE);
+        return (int) Math.min(access.encodings().hllSparseBytesMax(), Integer.MAX_VALUE);
     }
 
     private long read(Slice key) {

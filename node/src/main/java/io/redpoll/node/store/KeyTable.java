@@ -251,7 +251,7 @@ final class KeyTable {
             long step = Long.highestOneBit(bytes) >>> 1;
             bytes = Math.ceilDiv(bytes, step) * step;
         } else if (spare) {
-            bytes = SizeClass.round(bytes);
+            bytes = SizeClass.roundUp(bytes);
         }
         long written = cache.allocate(bytes);
         KeyRecord.write(

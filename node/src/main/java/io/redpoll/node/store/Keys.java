@@ -71,7 +71,7 @@ public final class Keys {
         long record = peek(key);
         return record == 0
                 ? -1
-                : SizeClass.round(KeyRecord.bytes(record))
+                : SizeClass.roundUp(KeyRecord.bytes(record))
                         + Long.BYTES
                         + ExternalValues.bytes(KeyRecord.kind(record), KeyRecord.valueAddress(record), samples);
     }

@@ -108,7 +108,7 @@ public final class Keyspace {
 
     /// Bytes that the allocator got from the system.
     public long reservedMemory() {
-        return slab.reserved();
+        return slab.reservedBytes();
     }
 
     /// The idle time of a key in whole seconds, computed from its `mark` in a snapshot. Not valid with an LFU policy.
@@ -149,7 +149,7 @@ public final class Keyspace {
     /// not set, the memory that the process may use.
     public boolean hasRoomFor(long bytes) {
         long maxmemory = config.maxmemoryBytes();
-        long limit = maxmemory > 0 ? maxmemory : ProcessMemoryLimit.ofMachine().maxmemoryBytes();
+        long limit = maxmemory > 0 ? maxmemory : ProcessMemoryLimit.ofMachine().defaultMaxmemoryBytes();
         return limit == 0 || usedMemory() + bytes <= limit;
     }
 
@@ -191,7 +191,7 @@ public final class Keyspace {
     /// Whether a write that needs memory must first call [#evict(Access)]. Fast; needs no lock.
     public boolean isOverLimit() {
         long limit = evictionLimit.bytes();
-        return limit != EvictionLimit.NONE && usage.isAbove(limit, slab.used());
+        return limit != EvictionLimit.NONE && usage.isAbove(limit, slab.usedBytes());
     }
 
     public LoadLimit loadLimit() {
@@ -208,13 +208,13 @@ public final class Keyspace {
         long limit = config.maxmemoryBytes();
         long doubled = limit == 0 || limit > Long.MAX_VALUE / 2
                 ? Long.MAX_VALUE
-                : Math.max(limit, slab.used()) + Math.max(limit, HEADROOM_BYTES_MIN);
+                : Math.max(limit, slab.usedBytes()) + Math.max(limit, HEADROOM_BYTES_MIN);
         return Math.min(doubled, PROCESS_LIMIT.dataBytesMaxWithinCommand());
     }
 
     /// Whether this many more bytes would exceed a [ceiling][#ceilingBytes()]. Needs no lock.
     public boolean exceeds(long ceilingBytes, long moreBytes) {
-        return ceilingBytes != Long.MAX_VALUE && usage.isAbove(ceilingBytes, slab.used() + moreBytes);
+        return ceilingBytes != Long.MAX_VALUE && usage.isAbove(ceilingBytes, slab.usedBytes() + moreBytes);
     }
 
     /// Removes keys by the configured policy until memory is below the limit, or until the time limit for one
@@ -345,7 +345,7 @@ public final class Keyspace {
         for (int number = 0; number < databases(); number++) {
             all += size(number);
         }
-        return (double) Math.max(0, slab.used() - reclaimer.pendingBytes()) / Math.max(1, all);
+        return (double) Math.max(0, slab.usedBytes() - reclaimer.pendingBytes()) / Math.max(1, all);
     }
 
     /// How often all databases were emptied at once.

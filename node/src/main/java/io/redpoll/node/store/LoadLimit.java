@@ -129,7 +129,7 @@ public final class LoadLimit {
     /// More data than a master with this limit accepts must stay below the ceiling, because the JVM may still grow.
     /// Swapped data counts, too.
     private long excessBytes() {
-        return usage.bytes() > ACCEPTED_BYTES ? -Swap.PROCESS.bytesSinceLoad() : REPLICA_EXCESS_BYTES_MAX;
+        return usage.bytes() > ACCEPTED_BYTES ? -Swap.PROCESS.swappedBytesSinceLoad() : REPLICA_EXCESS_BYTES_MAX;
     }
 
     void refuseIfReplicating() {
@@ -167,7 +167,7 @@ public final class LoadLimit {
         var ceiling = MemoryCeiling.PROCESS;
         long roomBytes =
                 ceiling.roomBytes() + MemoryCeiling.LIMIT_BYTES - ceiling.bytes() - Swap.PROCESS.overheadBytes();
-        boolean fits = roomBytes >= 0 && (bytes <= roomBytes || bytes <= roomBytes + slab.wasted());
+        boolean fits = roomBytes >= 0 && (bytes <= roomBytes || bytes <= roomBytes + slab.wastedBytes());
         if (!fits && !Swap.PROCESS.hasRoomForLoad(bytes)) {
             throw loadFailure();
         }
@@ -175,7 +175,7 @@ public final class LoadLimit {
 
     /// The swap files count, because even little data can fill them with its gaps.
     private boolean isAlwaysAccepted(long moreBytes) {
-        return Math.max(usage.bytes(), Swap.PROCESS.bytes()) + moreBytes <= uncheckedBytes;
+        return Math.max(usage.bytes(), Swap.PROCESS.swappedBytes()) + moreBytes <= uncheckedBytes;
     }
 
     /// Like [#require(long)], for buffers, of which only the large ones can be swapped.

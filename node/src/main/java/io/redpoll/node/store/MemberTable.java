@@ -306,7 +306,7 @@ final class MemberTable {
             for (; cell < end && sampled < samples; cell += 8) {
                 long record = Segment.record(Memory.getLong(cell));
                 if (record != 0) {
-                    members += SizeClass.round(MemberRecord.bytes(record));
+                    members += SizeClass.roundUp(MemberRecord.bytes(record));
                     sampled++;
                 }
             }

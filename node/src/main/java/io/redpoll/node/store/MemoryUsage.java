@@ -18,7 +18,7 @@ final class MemoryUsage {
 
     /// See [Keyspace#usedMemory()].
     long bytes() {
-        return OWN_BYTES + Math.max(0, slab.used());
+        return OWN_BYTES + Math.max(0, slab.usedBytes());
     }
 
     /// Whether memory use exceeds a limit if the slab has `slabBytes` in use. Memory that is being freed in the

@@ -24,12 +24,12 @@ record ModuleValueType(ModuleType module) implements ValueType {
 
     @Override
     public long blocks(int encoding, long value) {
-        return module.blocks(Memory.getLong(value));
+        return module.blockCount(Memory.getLong(value));
     }
 
     @Override
     public long bytes(int encoding, long value, long samples) {
-        return module.bytes(Memory.getLong(value));
+        return module.memoryBytes(Memory.getLong(value));
     }
 
     @Override

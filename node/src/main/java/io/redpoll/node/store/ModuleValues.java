@@ -24,27 +24,27 @@ public final class ModuleValues {
     ///
     /// @throws WrongTypeException if the key has another type
     public long read(Slice key, ModuleType type) {
-        return root(access.read(key, type.code()));
+        return root(access.read(key, type.typeCode()));
     }
 
     /// Like [#read], but a key of another type counts as missing.
     public long readOfType(Slice key, ModuleType type) {
         long record = access.read(key);
-        return record != 0 && KeyRecord.type(record) == type.code() ? root(record) : 0;
+        return record != 0 && KeyRecord.type(record) == type.typeCode() ? root(record) : 0;
     }
 
     /// The value of a key, which may then be changed in place. Afterwards, [#changed] reports the change.
     ///
     /// @throws WrongTypeException if the key has another type
     public long claim(Slice key, ModuleType type) {
-        return root(access.claim(key, type.code()));
+        return root(access.claim(key, type.typeCode()));
     }
 
     /// Creates a key that does not exist, and that then owns the value. Afterwards, [#changed] reports the change.
     public void create(Slice key, ModuleType type, long root) {
         var table = access.table();
         table.find(key);
-        long record = table.create(key, Encoding.kind(type.code(), Encoding.MODULE), Long.BYTES, Strings.NO_EXPIRY);
+        long record = table.create(key, Encoding.kind(type.typeCode(), Encoding.MODULE), Long.BYTES, Strings.NO_EXPIRY);
         Memory.putLong(KeyRecord.valueAddress(record), root);
     }
 

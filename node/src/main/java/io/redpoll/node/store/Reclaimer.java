@@ -140,7 +140,7 @@ final class Reclaimer {
             inBackground(values, work.andThen(_ -> heap.release(heapBytes)));
             return;
         }
-        var temporary = slab.cache();
+        var temporary = slab.openCache();
         work.accept(temporary);
         temporary.close();
         done.addAndGet(values);
@@ -166,7 +166,7 @@ final class Reclaimer {
     private SlabCache cache() {
         var known = cache;
         if (known == null) {
-            known = slab.cache();
+            known = slab.openCache();
             cache = known;
         }
         return known;

@@ -68,7 +68,7 @@ public abstract class RecordAccess {
             table.select(databases.get(database));
         }
         encodings = config.encodings();
-        boolean policyCounts = config.policy().countsUses();
+        boolean policyCounts = config.policy().tracksFrequency();
         if (nowMs != this.nowMs || nowMs == ExpiryTime.BEFORE_ALL || policyCounts != countsUses) {
             this.nowMs = nowMs;
             long time = nowMs == ExpiryTime.BEFORE_ALL ? clock.nowMs() : nowMs;

@@ -170,7 +170,7 @@ final class Segment {
     static int bucketsFor(int count) {
         int buckets = Math.max(1, (count + LOAD - 1) / LOAD);
         long bytes = bytes(buckets);
-        long rounded = SizeClass.round(bytes);
+        long rounded = SizeClass.roundUp(bytes);
         return (int) ((rounded - HEADER_BYTES) / BUCKET_BYTES);
     }
 
@@ -315,7 +315,7 @@ final class Segment {
 
     /// The size of a segment in bytes, computed from its word.
     static long blockBytes(long word) {
-        return SizeClass.round(bytes(buckets(word)));
+        return SizeClass.roundUp(bytes(buckets(word)));
     }
 
     private static long bytes(int buckets) {

@@ -151,10 +151,10 @@ final class SegmentedHashTable {
             word = Segment.move(mover, word);
             install(word);
         }
-        long end = mover.seen() + count;
+        long end = mover.checkedCount() + count;
         int buckets = Segment.buckets(word);
         for (int bucket = Segment.home(Segment.tag(word, position), buckets); bucket < buckets; bucket++) {
-            if (mover.seen() >= end) {
+            if (mover.checkedCount() >= end) {
                 return Segment.position(word, Segment.firstTag(bucket, buckets));
             }
             long first = Segment.bucketAddress(word, bucket);

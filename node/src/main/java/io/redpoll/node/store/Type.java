@@ -30,8 +30,8 @@ public final class Type {
         BY_CODE[HASH] = new HashType();
         BY_CODE[STREAM] = new StreamType();
         for (var module : MODULES) {
-            assert BY_CODE[module.code()] == null : module.name() + " has the number of another type";
-            BY_CODE[module.code()] = new ModuleValueType(module);
+            assert BY_CODE[module.typeCode()] == null : module.name() + " has the number of another type";
+            BY_CODE[module.typeCode()] = new ModuleValueType(module);
         }
     }
 

@@ -45,7 +45,7 @@ final class ValueMover {
         if (root == 0) {
             return 0;
         }
-        long next = segments.move(mover, root, position, BlockMover.STEP, cells);
+        long next = segments.move(mover, root, position, BlockMover.BLOCKS_PER_STEP, cells);
         Memory.putLong(home, segments.root());
         return next;
     }
@@ -61,7 +61,7 @@ final class ValueMover {
         long root = ScoredTable.root(home);
         long count = MemberTable.count(home);
         long rank = position >>> 1;
-        for (int leaves = 0; leaves < BlockMover.STEP && rank < count; leaves++) {
+        for (int leaves = 0; leaves < BlockMover.BLOCKS_PER_STEP && rank < count; leaves++) {
             root = tree.move(mover, root, rank);
             rank = tree.rankAfterMove();
         }
@@ -71,7 +71,7 @@ final class ValueMover {
 
     long moveChain(long home, int from) {
         chunks.open(home, 0, 0);
-        return chunks.move(mover, from, Math.max(BlockMover.STEP, from / SKIPPED_PER_CHECKED));
+        return chunks.move(mover, from, Math.max(BlockMover.BLOCKS_PER_STEP, from / SKIPPED_PER_CHECKED));
     }
 
     long moveStream(long root, long position) {
@@ -93,7 +93,7 @@ final class ValueMover {
         if (copy != record) {
             tree.replaceItem(ScoredTable.root(scoredHome), MemberTree.key(MemberTree.score(record)), 0, record, copy);
             Segment.exchange(cell, copy);
-            mover.free(record, copy, bytes);
+            mover.freeIfCopied(record, copy, bytes);
         }
     }
 }

@@ -36,7 +36,7 @@ interface ValueType {
     /// Completes a deep copy: after the bytes of a value were copied, duplicates everything that they point to.
     void copy(SlabCache cache, int encoding, long value);
 
-    /// Moves about [BlockMover#STEP] blocks, for defragmentation.
+    /// Moves about [BlockMover#BLOCKS_PER_STEP] blocks, for defragmentation.
     ///
     /// @param position returned by the previous step; 0 at first
     /// @return the position to continue with; 0 at the end

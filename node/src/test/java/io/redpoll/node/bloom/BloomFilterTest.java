@@ -20,7 +20,7 @@ class BloomFilterTest {
     private static final int CAPACITY = 10_000;
     private static final int QUERIES = 200_000;
 
-    private final SlabCache cache = SLAB.cache();
+    private final SlabCache cache = SLAB.openCache();
     private final long text = cache.allocate(Numbers.LONG_LENGTH_MAX);
     private final long first = Seed.get() >>> 2;
 
@@ -40,7 +40,7 @@ class BloomFilterTest {
             filter.add(item(i), cache);
         }
 
-        assertEquals(subFilters, filter.count());
+        assertEquals(subFilters, filter.subFilterCount());
         assertEquals(items, found(filter, 0, items));
         long falsePositives = found(filter, items, items + QUERIES);
         // The rate of a full filter is close to the bound, so the noise of the sample must be allowed for.
@@ -51,7 +51,7 @@ class BloomFilterTest {
 
     /// The example in Redis's reference for BF.SCANDUMP shows these bytes.
     @Test
-    void headerAndBitsAreThoseOfRedis() {
+    void headerAndBitsMatchRedis() {
         var filter = BloomFilter.create(cache, Objects.requireNonNull(BloomLayout.of(10, 0.1, 2)));
 
         filter.add(Slice.of("item1"), cache);
@@ -60,9 +60,9 @@ class BloomFilterTest {
                 "0100000000000000 01000000 05000000 02000000 0800000000000000 4000000000000000 0100000000000000"
                         .concat("9a9999999999a93f 4af7d49edef01840 05000000 0a00000000000000 00")
                         .replace(" ", ""),
-                HexFormat.of().formatHex(filter.layout().header()));
+                HexFormat.of().formatHex(filter.layout().scanDumpHeader()));
         assertEquals(
-                "0108008000042000", HexFormat.of().formatHex(filter.chunk(0).toBytes()));
+                "0108008000042000", HexFormat.of().formatHex(filter.chunkFrom(0).toBytes()));
         filter.free(cache);
     }
 

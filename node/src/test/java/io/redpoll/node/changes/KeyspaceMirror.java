@@ -50,10 +50,10 @@ final class KeyspaceMirror implements KeyspaceObserver {
         try (var writer = new RdbWriter().writes(RdbVersion.AUTO, reader.clockMs())) {
             var elements = reader.keys().elements(key);
             if (elements == null) {
-                writer.type(RdbType.STRING);
-                writer.string(Objects.requireNonNull(reader.strings().get(key)));
+                writer.writeTypeAndKey(RdbType.STRING);
+                writer.writeString(Objects.requireNonNull(reader.strings().get(key)));
             } else {
-                writer.elements(elements);
+                writer.writeCollection(elements);
             }
             return HexFormat.of()
                     .formatHex(

@@ -75,7 +75,7 @@ class ClusterLoginTest {
     @Test
     void nodeWithOnlyASecondSecretLogsInWithIt() throws Exception {
         var config = NodeDirectives.read(List.of("--cluster-enabled", "yes", "--second-cluster-secret", "only"));
-        assertEquals(PeerLogin.ofClusterSecret("only"), ClusterConfig.login(config));
+        assertEquals(PeerLogin.ofClusterSecret("only"), ClusterConfig.peerLogin(config));
     }
 
     @Test

@@ -19,7 +19,7 @@ class ConfigEnvironmentTest {
     Path directory;
 
     @Test
-    void theEnvironmentIsStrongerThanTheFileAndWeakerThanTheCommandLine() throws Exception {
+    void environmentOverridesTheFileButNotTheCommandLine() throws Exception {
         var file = write("redis.conf", "timeout 1\nmaxclients 1\ntcp-keepalive 1\n")
                 .toString();
         var config = NodeDirectives.read(
@@ -34,16 +34,16 @@ class ConfigEnvironmentTest {
     @Test
     void theFileCanSwitchOnProtectedModeInTheImage() throws Exception {
         var image = Map.of("REDPOLL_DEFAULT_PROTECTED_MODE", "no");
-        assertEquals("no", read(image).text("protected-mode"));
+        assertEquals("no", read(image).valueAsText("protected-mode"));
         var file = write("redis.conf", "protected-mode yes\n").toString();
-        assertEquals("yes", NodeDirectives.read(List.of(file), "", image).text("protected-mode"));
+        assertEquals("yes", NodeDirectives.read(List.of(file), "", image).valueAsText("protected-mode"));
     }
 
     @Test
     void savePointsReplaceThoseOfTheFile() throws Exception {
         var file = write("redis.conf", "save 900 1\nsave 300 10\n").toString();
         var config = NodeDirectives.read(List.of(file), "", Map.of("REDPOLL_CONF_SAVE", "60 1\n30 2"));
-        assertEquals("60 1 30 2", config.text("save"));
+        assertEquals("60 1 30 2", config.valueAsText("save"));
     }
 
     @Test
@@ -53,18 +53,18 @@ class ConfigEnvironmentTest {
     }
 
     @Test
-    void oneVariableHoldsAllWordsAndAllLines() throws Exception {
+    void variableMayHoldSeveralArgumentsAndLines() throws Exception {
         var config = read(Map.of("REDPOLL_CONF_SAVE", "900 1 60 5", "REDPOLL_CONF_USER", """
                 alice on >one ~*
                 bob on >two ~*
                 """));
-        assertEquals("900 1 60 5", config.text("save"));
+        assertEquals("900 1 60 5", config.valueAsText("save"));
         assertEquals(2, AclConfig.of(config).users().size());
     }
 
     @Test
-    void anEmptyValueIsAValue() throws Exception {
-        assertEquals("", read(Map.of("REDPOLL_CONF_SAVE", "")).text("save"));
+    void emptyValueIsNotTreatedAsUnset() throws Exception {
+        assertEquals("", read(Map.of("REDPOLL_CONF_SAVE", "")).valueAsText("save"));
     }
 
     @Test
@@ -79,7 +79,7 @@ class ConfigEnvironmentTest {
     }
 
     @Test
-    void anEmptyPasswordKeepsThatOfTheFile() throws Exception {
+    void emptyPasswordVariableKeepsThePasswordOfTheFile() throws Exception {
         var file = write("redis.conf", "requirepass secret\n").toString();
         var config = NodeDirectives.read(List.of(file), "", Map.of("REDIS_PASSWORD", ""));
         assertEquals(List.of("secret"), SecurityConfig.of(config).passwords());
@@ -113,7 +113,7 @@ class ConfigEnvironmentTest {
 
     /// Bitnami's Helm chart sets its variables and passes the directives as well.
     @Test
-    void variablesOfAnotherImageAreAcceptedBesideWhatReplacesThem() throws Exception {
+    void variablesOfAnotherImageAreAcceptedIfTheirEquivalentsAreSet() throws Exception {
         var password = write("password", "secret\n").toString();
         var environment = Map.of(
                 "REDIS_REPLICATION_MODE", "replica",
@@ -125,16 +125,16 @@ class ConfigEnvironmentTest {
                 "ALLOW_EMPTY_PASSWORD", "no");
         var words = "--port 0 --tls-port 6379 --slaveof redis-master 6379 --masterauth secret";
         var config = NodeDirectives.read(List.of(words.split(" ")), "", environment);
-        assertEquals("redis-master 6379", config.text("replicaof"));
+        assertEquals("redis-master 6379", config.valueAsText("replicaof"));
         assertEquals(List.of("secret"), SecurityConfig.of(config).passwords());
         var aof = Map.of("REDIS_AOF_ENABLED", "yes", "REDPOLL_CONF_APPENDONLY", "yes");
-        assertEquals("yes", read(aof).text("appendonly"));
+        assertEquals("yes", read(aof).valueAsText("appendonly"));
         var sentinel = Map.of("REDIS_MASTER_HOST", "redis", "REDPOLL_CONF_SENTINEL_MONITOR", "mymaster redis 6379 2");
         assertEquals(1, ConfigSources.read(List.of(), "", sentinel).lines().size());
     }
 
     @Test
-    void aPasswordCanBeDemanded() throws Exception {
+    void allowEmptyPasswordNoRequiresAPassword() throws Exception {
         assertWrong(Map.of("ALLOW_EMPTY_PASSWORD", "no"), "set REDIS_PASSWORD or requirepass");
         assertWrong(
                 Map.of("ALLOW_EMPTY_PASSWORD", "no", "REDPOLL_CONF_REQUIREPASS", ""),
@@ -153,14 +153,14 @@ class ConfigEnvironmentTest {
     }
 
     @Test
-    void directivesThatNameAFileAreNotReadFromIt() throws Exception {
+    void directiveThatNamesAFileKeepsThePathAsItsValue() throws Exception {
         var all = NodeDirectives.defaults().settings().stream()
                 .map(Setting::name)
                 .filter(name -> name.endsWith("-file"))
                 .collect(Collectors.toSet());
-        assertEquals(ConfigEnvironment.NAMES_OF_FILES, all);
+        assertEquals(ConfigEnvironment.DIRECTIVES_ENDING_IN_FILE, all);
         var config = read(Map.of("REDPOLL_CONF_TLS_CERT_FILE", "/not/there.crt"));
-        assertEquals("/not/there.crt", config.text("tls-cert-file"));
+        assertEquals("/not/there.crt", config.valueAsText("tls-cert-file"));
     }
 
     private static Config read(Map<String, String> environment) throws ConfigFileException {

@@ -18,7 +18,7 @@ class ConfigLinesTest {
     Path directory;
 
     @Test
-    void theCommandLineStandsBehindTheFile() throws Exception {
+    void commandLineDirectivesFollowThoseOfTheFile() throws Exception {
         var file = write("redis.conf", "# comment\n\nport 7000\r\n  Save 900 1\n");
         var lines = ConfigSources.read(List.of(file, "--port", "7001", "--save", "60", "2"));
         assertEquals(
@@ -33,7 +33,7 @@ class ConfigLinesTest {
     }
 
     @Test
-    void aValueMayBeginWithHyphensAndSaveMayLackOne() throws Exception {
+    void valueMayBeginWithHyphensAndSaveNeedsNoValue() throws Exception {
         var lines = ConfigSources.read(List.of("--requirepass", "--secret", "--save", "--port 7001", "--save"));
         assertEquals(
                 List.of(
@@ -68,7 +68,7 @@ class ConfigLinesTest {
     }
 
     @Test
-    void aPatternMayMatchNothing() throws Exception {
+    void includePatternMayMatchNoFile() throws Exception {
         var file = write("redis.conf", "include " + directory + "/*.none\ninclude /not/there/*.conf\nport 2\n");
         assertEquals(
                 List.of("port 2"),
@@ -81,7 +81,7 @@ class ConfigLinesTest {
     void aHyphenStandsForTheStandardInput() throws Exception {
         var file = write("redis.conf", "port 1");
         for (var words : List.of(List.of("-", "--port", "3"), List.of(file, "--port", "3", "-"))) {
-            assertTrue(ConfigLines.readsInput(words));
+            assertTrue(ConfigLines.readsStdin(words));
             var lines = ConfigSources.read(words, "port 2\n", Map.of()).lines();
             assertEquals("port 2", lines.get(lines.size() - 2).text());
             assertEquals(List.of("port", "3"), lines.getLast().words());
@@ -95,7 +95,7 @@ class ConfigLinesTest {
     }
 
     @Test
-    void aMissingFileIsNamed() {
+    void errorNamesTheMissingFile() {
         var error = assertThrows(ConfigFileException.class, () -> ConfigSources.read(List.of("/not/there.conf")));
         assertEquals(
                 "Fatal error, can't open config file '/not/there.conf': No such file or directory", error.report());

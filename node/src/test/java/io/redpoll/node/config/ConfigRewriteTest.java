@@ -21,7 +21,7 @@ class ConfigRewriteTest {
     Path directory;
 
     @Test
-    void commentsAndOrderStay() throws Exception {
+    void rewriteKeepsCommentsAndOrder() throws Exception {
         var file = directory.resolve("redis.conf");
         Files.writeString(file, """
                 # head
@@ -42,7 +42,7 @@ class ConfigRewriteTest {
                 new Assignment("save", "100 1"),
                 new Assignment("timeout", "5"),
                 new Assignment("client-output-buffer-limit", "normal 1 2 3")));
-        ReplicationConfig.note(config, () -> Optional.of(new HostAndPort("127.0.0.1", 7001)));
+        ReplicationConfig.recordMaster(config, () -> Optional.of(new HostAndPort("127.0.0.1", 7001)));
         config.rewrite();
         var rewritten = """
                 # head
@@ -68,13 +68,13 @@ class ConfigRewriteTest {
         again.rewrite();
         assertEquals(rewritten, Files.readString(file));
 
-        ReplicationConfig.note(again, () -> Optional.empty());
+        ReplicationConfig.recordMaster(again, () -> Optional.empty());
         again.rewrite();
         assertEquals(rewritten.replace("replicaof 127.0.0.1 7001\n", ""), Files.readString(file));
     }
 
     @Test
-    void linksAndPermissionsStay() throws Exception {
+    void rewriteKeepsLinksAndPermissions() throws Exception {
         var file = directory.resolve("real.conf");
         Files.writeString(file, "requirepass hush\n");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
@@ -146,12 +146,14 @@ class ConfigRewriteTest {
     }
 
     @Test
-    void wordsCannotBreakTheirLine() throws Exception {
+    void valuesCannotInjectLinesIntoTheFile() throws Exception {
         var file = Files.createFile(directory.resolve("redis.conf"));
         var config = NodeDirectives.read(List.of(file.toString()));
         config.set(List.of(new Assignment("bind", "127.0.0.1 -\"a")));
-        config.note(ClusterConfig.CLUSTER_SENTINELS, List.of(new HostAndPort("a\nb", 1), new HostAndPort("c'", 2)));
-        ReplicationConfig.note(config, () -> Optional.of(new HostAndPort("a 1\nenable-debug-command yes\n#", 1)));
+        config.setWithoutNotifying(
+                ClusterConfig.CLUSTER_SENTINELS, List.of(new HostAndPort("a\nb", 1), new HostAndPort("c'", 2)));
+        ReplicationConfig.recordMaster(
+                config, () -> Optional.of(new HostAndPort("a 1\nenable-debug-command yes\n#", 1)));
         assertThrows(ConfigFileException.class, () -> NodeDirectives.read(List.of("--cluster-sentinels", "[[]]:1")));
         config.rewrite();
 
@@ -186,12 +188,12 @@ class ConfigRewriteTest {
 
     private static List<String> texts(Config config) {
         return config.settings().stream()
-                .map(setting -> setting.name() + " " + config.text(setting.name()))
+                .map(setting -> setting.name() + " " + config.valueAsText(setting.name()))
                 .toList();
     }
 
     @Test
-    void bytesThatAreNotUtf8Stay() throws Exception {
+    void rewriteKeepsBytesThatAreNotUtf8() throws Exception {
         var text = "# caf\u00e9\nuser reader on nopass ~caf\u00e9 +get\n";
         var file = Files.writeString(directory.resolve("redis.conf"), text, StandardCharsets.ISO_8859_1);
 

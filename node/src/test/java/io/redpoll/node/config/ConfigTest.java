@@ -59,13 +59,13 @@ class ConfigTest {
                 "tls-protocols SSLv3 | Invalid tls-protocols specified. Use a combination of TLSv1, TLSv1.1, TLSv1.2"
                         + " and TLSv1.3.",
             })
-    void whatIsWrongInALineIsReported(String line, String reason) {
+    void invalidLineIsReportedWithItsReason(String line, String reason) {
         var error = assertThrows(ConfigFileException.class, () -> read(line));
         assertTrue(error.report().endsWith("\n" + reason + "\n"), error.report());
     }
 
     @Test
-    void whatDoesNotGoTogetherIsReported() {
+    void conflictingDirectivesAreReported() {
         var error =
                 assertThrows(ConfigFileException.class, () -> read("slaveof 127.0.0.1 6379", "cluster-enabled yes"));
         assertTrue(error.report().contains(">>> 'slaveof \"127.0.0.1\" \"6379\"'"), error.report());
@@ -91,15 +91,15 @@ class ConfigTest {
     }
 
     @Test
-    void whatHasNoEffectIsNamedOnce() throws Exception {
+    void directivesWithoutEffectAreListedOnce() throws Exception {
         assertEquals(
                 List.of("hz", "set-proc-title"),
                 read("hz 1", "port 1", "hz 2", "set-proc-title no", "activerehashing yes")
-                        .withoutEffect());
+                        .ignoredDirectives());
     }
 
     @Test
-    void unitsOfMemoryAreRediss() throws Exception {
+    void memoryUnitsMatchRedis() throws Exception {
         for (var unit : Map.of("5", 5L, "5b", 5L, "5k", 5000L, "5KB", 5120L, "1m", 1_000_000L, "1Gb", 1L << 30)
                 .entrySet()) {
             assertEquals(Long.toString(unit.getValue()), value(read("maxmemory " + unit.getKey()), "maxmemory"));
@@ -127,7 +127,7 @@ class ConfigTest {
         var config = NodeDirectives.defaults();
         config.set(List.of(new Assignment("maxmemory", "1mb"), new Assignment("TIMEOUT", "5")));
         assertEquals("1048576", value(config, "maxmemory"));
-        assertEquals(5, ServerConfig.of(config).timeoutSeconds());
+        assertEquals(5, ServerConfig.of(config).idleTimeoutSeconds());
         assertThrows(
                 ConfigException.class,
                 () -> config.set(List.of(new Assignment("maxmemory", "2mb"), new Assignment("timeout", "-1"))));
@@ -150,7 +150,7 @@ class ConfigTest {
                         + " force",
                 "save | abc | Invalid save parameters",
             })
-    void setSaysWhatIsWrong(String name, String value, String reason) {
+    void setReportsTheReasonOfAnError(String name, String value, String reason) {
         var config = NodeDirectives.defaults();
         var error = assertThrows(ConfigException.class, () -> config.set(List.of(new Assignment(name, value))));
         assertEquals(
@@ -172,7 +172,7 @@ class ConfigTest {
     }
 
     @Test
-    void someAreShownOnlyToWhoKnowsThem() throws Exception {
+    void hiddenDirectivesAreFoundOnlyByExactName() throws Exception {
         var config = read("rename-command GET \"\"");
         assertFalse(matching(config, "*").containsKey("key-load-delay"));
         assertEquals(Map.of("key-load-delay", "0"), matching(config, "key-load-delay"));
@@ -181,7 +181,7 @@ class ConfigTest {
 
     /// Tools that send back the output of CONFIG GET do not know our own directives.
     @Test
-    void fixedDirectivesOfOursTakeTheirValue() throws Exception {
+    void immutableRedpollDirectivesAcceptTheirCurrentValue() throws Exception {
         var config = NodeDirectives.defaults();
         config.set(List.of(new Assignment("metrics-port", "0")));
         assertThrows(ConfigException.class, () -> config.set(List.of(new Assignment("metrics-port", "1"))));
@@ -200,10 +200,10 @@ class ConfigTest {
     }
 
     @Test
-    void aListenerIsToldOfChangesOfItsOwnSettings() throws Exception {
+    void listenerIsNotifiedOnlyOfItsOwnSettings() throws Exception {
         var config = NodeDirectives.defaults();
         var told = new ArrayList<SecurityConfig>();
-        assertEquals(List.of(), config.follow(SecurityConfig::of, told::add).passwords());
+        assertEquals(List.of(), config.subscribe(SecurityConfig::of, told::add).passwords());
         config.set(List.of(new Assignment("timeout", "1")));
         assertEquals(List.of(), told);
         config.set(List.of(new Assignment("requirepass", "secret")));
@@ -211,11 +211,11 @@ class ConfigTest {
     }
 
     @Test
-    void aChangeThatARoomRefusesIsUndone() throws Exception {
+    void changeThatAListenerRefusesIsUndone() throws Exception {
         var config = NodeDirectives.defaults();
         var told = new ArrayList<Integer>();
-        config.follow(ServerConfig::of, server -> told.add(server.timeoutSeconds()));
-        config.follow(SecurityConfig::of, security -> {
+        config.subscribe(ServerConfig::of, server -> told.add(server.idleTimeoutSeconds()));
+        config.subscribe(SecurityConfig::of, security -> {
             if (!security.passwords().isEmpty()) {
                 throw new ConfigException("not today");
             }
@@ -229,9 +229,9 @@ class ConfigTest {
     }
 
     @Test
-    void changeThatMeetsABugIsUndone() {
+    void changeIsUndoneAfterAnUnexpectedException() {
         var config = NodeDirectives.defaults();
-        config.follow(ServerConfig::of, _ -> {
+        config.subscribe(ServerConfig::of, _ -> {
             throw new UnsupportedOperationException();
         });
 
@@ -248,7 +248,7 @@ class ConfigTest {
     @Test
     void theKeyspaceFollowsItsDirectives() throws Exception {
         var config = read("databases 4", "maxmemory 1gb");
-        var keyspace = KeyspaceDirectives.follow(config);
+        var keyspace = KeyspaceDirectives.createLiveConfig(config);
         assertEquals(4, keyspace.databases());
         assertEquals(1L << 30, keyspace.maxmemoryBytes());
         config.set(
@@ -283,13 +283,13 @@ class ConfigTest {
     }
 
     static String value(Config config, String name) {
-        return config.text(name);
+        return config.valueAsText(name);
     }
 
     private static Map<String, String> matching(Config config, String... patterns) {
         var found = new TreeMap<String, String>(String.CASE_INSENSITIVE_ORDER);
         for (var pattern : patterns) {
-            config.matching(Slice.of(pattern), found);
+            config.collectMatching(Slice.of(pattern), found);
         }
         return Map.copyOf(found);
     }

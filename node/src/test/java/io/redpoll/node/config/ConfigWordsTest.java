@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfigWordsTest {
     @Test
-    void blanksPartWords() {
+    void whitespaceSeparatesWords() {
         assertEquals(List.of("save", "900", "1"), ConfigWords.split("  save\t900   1 "));
         assertEquals(List.of(), ConfigWords.split(" "));
     }
@@ -38,12 +38,12 @@ class ConfigWordsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"\"open", "'open", "\"closed\"more", "'closed'more", "\"ends with\\"})
-    void whatIsNotClosedIsRefused(String line) {
+    void unclosedQuoteIsRefused(String line) {
         assertNull(ConfigWords.split(line));
     }
 
     @Test
-    void aQuotedWordIsReadAsItWas() {
+    void quotedWordSurvivesARoundTrip() {
         for (long round = 1; round <= 1000; round++) {
             String word = text(round, 0xff);
             String message = "with round " + round;
@@ -63,7 +63,7 @@ class ConfigWordsTest {
     }
 
     @Test
-    void noLineBreaksTheReader() {
+    void splitNeverThrowsOnRandomLines() {
         for (long round = 1; round <= 1000; round++) {
             String line = text(round, 0x7f);
             assertDoesNotThrow(() -> ConfigWords.split(line), "with round " + round);

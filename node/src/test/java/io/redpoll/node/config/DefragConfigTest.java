@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class DefragConfigTest {
     @Test
-    void effortGrowsWithTheWaste() {
+    void effortGrowsWithFragmentation() {
         assertEquals(1, DefragConfig.DEFAULT.effortPercent(1000, 1100, 0));
         assertEquals(13, DefragConfig.DEFAULT.effortPercent(1000, 1550, 0));
         assertEquals(25, DefragConfig.DEFAULT.effortPercent(1000, 5000, 0));

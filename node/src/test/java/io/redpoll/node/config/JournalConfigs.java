@@ -19,13 +19,13 @@ public final class JournalConfigs {
 
     private JournalConfigs(JournalConfig usual) {
         this.usual = usual;
-        appendOnly = usual.appendOnly();
+        appendOnly = usual.isAppendOnly();
         fsync = usual.fsync();
         rewritePercentage = usual.rewritePercentage();
         rewriteMinBytes = usual.rewriteMinBytes();
-        loadTruncated = usual.loadTruncated();
-        verify = usual.verify();
-        timestamps = usual.timestamps();
+        loadTruncated = usual.loadsTruncatedFile();
+        verify = usual.verifyMode();
+        timestamps = usual.writesTimestamps();
         backlogBytes = usual.backlogBytes();
         replicaLagBytesMax = usual.replicaLagBytesMax();
     }
@@ -87,10 +87,10 @@ public final class JournalConfigs {
         return new JournalConfig(
                 appendOnly,
                 usual.directory(),
-                usual.appendDirectory(),
-                usual.appendFile(),
+                usual.appendDirectoryName(),
+                usual.appendFileName(),
                 fsync,
-                usual.fsyncPausedOnRewrite(),
+                usual.pausesFsyncOnRewrite(),
                 rewritePercentage,
                 rewriteMinBytes,
                 loadTruncated,

@@ -46,10 +46,10 @@ class NodeDirectivesTest {
             Integer.toString(Math.max(1, Runtime.getRuntime().availableProcessors() - 1)));
 
     @Test
-    void everyNameOfRedisIsAnsweredWithItsDefault() throws IOException {
+    void everyRedisDirectiveReturnsItsDefault() throws IOException {
         var config = NodeDirectives.defaults();
         var ours = new TreeMap<String, String>();
-        config.matching(Slice.of("*"), ours);
+        config.collectMatching(Slice.of("*"), ours);
         for (var line : recorded("redis-7.0")) {
             var name = line.substring(0, line.indexOf('\t'));
             var value = line.substring(line.indexOf('\t') + 1);
@@ -82,7 +82,7 @@ class NodeDirectivesTest {
                 "rename-command KEYS x");
         assertEquals(
                 List.of("list-max-ziplist-entries", "lua-replicate-commands", "search-timeout"),
-                config.withoutEffect());
+                config.ignoredDirectives());
     }
 
     @Test
@@ -100,16 +100,16 @@ class NodeDirectivesTest {
         assertEquals("b", ReplicationConfig.of(config).masterUser());
         config.set(List.of(new Assignment("primaryauth", "c")));
         var found = new TreeMap<String, String>();
-        config.matching(Slice.of("primaryauth"), found);
-        config.matching(Slice.of("slave-p*"), found);
-        config.matching(Slice.of("replica-p*"), found);
+        config.collectMatching(Slice.of("primaryauth"), found);
+        config.collectMatching(Slice.of("slave-p*"), found);
+        config.collectMatching(Slice.of("replica-p*"), found);
         assertEquals(Map.of("primaryauth", "c", "slave-priority", "100", "replica-priority", "100"), found);
         assertTrue(Config.isSecret("primaryauth"));
     }
 
     /// Exporters store the output of `CONFIG GET *`, and remove only the secrets whose names they know.
     @Test
-    void patternsFindNoSecretThatToolsDoNotKnow() throws Exception {
+    void patternsDoNotRevealRedpollSpecificSecrets() throws Exception {
         var secret = "5ecret";
         var config = ConfigTest.read(
                 "requirepass " + secret,
@@ -119,10 +119,10 @@ class NodeDirectivesTest {
                 "second-cluster-secret " + secret,
                 "metrics-password " + secret);
         var found = new TreeMap<String, String>();
-        config.matching(Slice.of("*"), found);
+        config.collectMatching(Slice.of("*"), found);
         found.values().removeIf(value -> !value.equals(secret));
         assertEquals(Set.of("masterauth", "requirepass"), found.keySet());
-        config.matching(Slice.of("cluster-secret"), found);
+        config.collectMatching(Slice.of("cluster-secret"), found);
         assertEquals(secret, found.get("cluster-secret"));
     }
 
@@ -135,7 +135,7 @@ class NodeDirectivesTest {
     }
 
     @Test
-    void theServersDefaults() {
+    void serverDirectivesHaveTheirDefaults() {
         assertEquals(
                 new ServerConfig(
                         6379,
@@ -173,20 +173,20 @@ class NodeDirectivesTest {
     }
 
     @Test
-    void otherServersKnowTheTlsPortIfTheyUseItOrThereIsNoOther() throws Exception {
+    void mainPortIsTheTlsPortWithTlsReplicationOrWithoutAPlainPort() throws Exception {
         assertEquals(
                 7001,
-                ServerConfig.of(ConfigTest.read("port 0", "tls-port 7001")).mainPort());
+                ServerConfig.of(ConfigTest.read("port 0", "tls-port 7001")).peerPort());
         var both = List.of("port 7000", "tls-port 7001", "tls-replication no");
         assertEquals(
                 7000,
-                ServerConfig.of(ConfigTest.read(both.toArray(String[]::new))).mainPort());
+                ServerConfig.of(ConfigTest.read(both.toArray(String[]::new))).peerPort());
         var encrypted = ServerConfig.of(ConfigTest.read("port 7000", "tls-port 7001", "tls-replication yes"));
-        assertEquals(7001, encrypted.mainPort());
+        assertEquals(7001, encrypted.peerPort());
     }
 
     @Test
-    void theServersNames() throws Exception {
+    void serverDirectivesAreParsed() throws Exception {
         assertEquals(
                 new ServerConfig(
                         7000,
@@ -229,7 +229,7 @@ class NodeDirectivesTest {
     }
 
     @Test
-    void theNamesOfTheProcess() throws Exception {
+    void processDirectivesAreParsed() throws Exception {
         assertEquals(
                 new ProcessConfig(
                         true,
@@ -255,27 +255,27 @@ class NodeDirectivesTest {
     }
 
     @Test
-    void clientsMayTakeAShareOfMemory() {
+    void clientMemoryLimitMayBeAPercentage() {
         assertEquals(50, new ClientMemory(0, 5).bytesMax(1000));
         assertEquals(0, new ClientMemory(0, 5).bytesMax(0));
         assertEquals(7, new ClientMemory(7, 0).bytesMax(1000));
     }
 
     @Test
-    void otherNamesOfCommands() throws Exception {
+    void renameCommandDirectivesAreParsed() throws Exception {
         var config = ConfigTest.read("rename-command CONFIG abc", "rename-command GET x");
         assertEquals(
                 Map.of("config", "abc", "get", "x"), RenamedCommands.of(config).newNames());
     }
 
     @Test
-    void theJournalsDefaults() {
+    void journalDirectivesHaveTheirDefaults() {
         assertEquals(
                 JournalConfig.defaults(Path.of("").toAbsolutePath()), JournalDirectives.of(NodeDirectives.defaults()));
     }
 
     @Test
-    void theJournalsNames() throws Exception {
+    void journalDirectivesAreParsed() throws Exception {
         assertEquals(
                 new JournalConfig(
                         true,
@@ -308,7 +308,7 @@ class NodeDirectivesTest {
     }
 
     @Test
-    void theReplicationsDefaults() {
+    void replicationDirectivesHaveTheirDefaults() {
         assertEquals(
                 new ReplicationConfig(
                         Optional.empty(),
@@ -332,7 +332,7 @@ class NodeDirectivesTest {
     }
 
     @Test
-    void theReplicationsNames() throws Exception {
+    void replicationDirectivesAreParsed() throws Exception {
         assertEquals(
                 new ReplicationConfig(
                         Optional.of(new HostAndPort("10.0.0.1", 6380)),
@@ -373,14 +373,14 @@ class NodeDirectivesTest {
     }
 
     @Test
-    void theClustersDefaults() {
+    void clusterDirectivesHaveTheirDefaults() {
         assertEquals(
                 new ClusterConfig(false, List.of(), 2_000, "", "", 0, 0, 0, -1, Endpoint.IP),
                 ClusterConfig.of(NodeDirectives.defaults()));
     }
 
     @Test
-    void theClustersNames() throws Exception {
+    void clusterDirectivesAreParsed() throws Exception {
         assertEquals(
                 new ClusterConfig(
                         true,
@@ -407,7 +407,7 @@ class NodeDirectivesTest {
     }
 
     @Test
-    void theNamesForClientsOutsideOfTheNodesNetwork() throws Exception {
+    void externalAddressDirectivesAreParsed() throws Exception {
         assertEquals(new ExternalAccessConfig(0, 0, "", 0, 0), ExternalAccessConfig.of(NodeDirectives.defaults()));
         assertEquals(
                 new ExternalAccessConfig(1, 2, "host", 3, 4),
@@ -420,8 +420,8 @@ class NodeDirectivesTest {
     }
 
     @Test
-    void theEncodingsDefaults() {
-        var keyspace = KeyspaceDirectives.follow(NodeDirectives.defaults());
+    void encodingDirectivesHaveTheirDefaults() {
+        var keyspace = KeyspaceDirectives.createLiveConfig(NodeDirectives.defaults());
         assertEquals(EncodingConfig.DEFAULT, keyspace.encodings());
         assertEquals(8192, keyspace.encodings().listNodeBytesMax());
         assertEquals(Integer.MAX_VALUE, keyspace.encodings().listNodeEntriesMax());
@@ -430,9 +430,9 @@ class NodeDirectivesTest {
     }
 
     @Test
-    void theEncodingsNames() throws Exception {
+    void encodingDirectivesAreParsed() throws Exception {
         var config = ConfigTest.read("lfu-log-factor 3", "lfu-decay-time 4");
-        var keyspace = KeyspaceDirectives.follow(config);
+        var keyspace = KeyspaceDirectives.createLiveConfig(config);
         assertEquals(3, keyspace.lfuLogFactor());
         assertEquals(4, keyspace.lfuDecayMinutes());
         config.set(List.of(
@@ -455,14 +455,14 @@ class NodeDirectivesTest {
     /// A positive size limits elements, a negative one bytes.
     @ParameterizedTest
     @CsvSource({"-1,4096,2147483647", "-5,65536,2147483647", "-9,65536,2147483647", "0,8192,1", "7,8192,7"})
-    void theSizeOfAListsNode(int size, int bytes, int entries) throws Exception {
+    void listMaxListpackSizeLimitsBytesOrEntries(int size, int bytes, int entries) throws Exception {
         var encodings = EncodingConfig.of(ConfigTest.read("list-max-listpack-size " + size));
         assertEquals(bytes, encodings.listNodeBytesMax());
         assertEquals(entries, encodings.listNodeEntriesMax());
     }
 
     @Test
-    void theDefaultsOfWhatIsNoticed() {
+    void pubSubMonitoringAndSecurityHaveTheirDefaults() {
         var defaults = NodeDirectives.defaults();
         assertEquals(new PubSubConfig(EventClasses.NONE, 1_000_000), PubSubConfig.of(defaults));
         assertEquals(
@@ -472,7 +472,7 @@ class NodeDirectivesTest {
     }
 
     @Test
-    void theNamesOfWhatIsNoticed() throws Exception {
+    void notificationAndMonitoringDirectivesAreParsed() throws Exception {
         var config = ConfigTest.read(
                 "notify-keyspace-events KA",
                 "tracking-table-max-keys 1",
@@ -489,8 +489,8 @@ class NodeDirectivesTest {
                 "second-password y",
                 "enable-debug-command local");
         var events = PubSubConfig.of(config).events();
-        assertTrue(events.tells(EventClass.HASH));
-        assertFalse(events.tells(EventClass.KEY_MISS));
+        assertTrue(events.publishes(EventClass.HASH));
+        assertFalse(events.publishes(EventClass.KEY_MISS));
         assertFalse(events.has(EventClass.KEYEVENT));
         assertEquals(1, PubSubConfig.of(config).trackedKeysMax());
         assertEquals(new MonitoringConfig(2, 3, 4, 5, 6, 7, 8, false, List.of(1.0, 2.5)), MonitoringConfig.of(config));
@@ -516,7 +516,7 @@ class NodeDirectivesTest {
 
     /// In a shell, users write `--replicaof "10.0.0.1 6380"`.
     @Test
-    void oneWordInQuotesMayHoldThemAll() throws Exception {
+    void oneCommandLineArgumentMayHoldSeveralValues() throws Exception {
         assertEquals(
                 ReplicationConfig.of(ConfigTest.read("replicaof 10.0.0.1 6380")),
                 ReplicationConfig.of(NodeDirectives.read(List.of("--replicaof", "10.0.0.1 6380"))));

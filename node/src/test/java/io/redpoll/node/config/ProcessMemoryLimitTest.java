@@ -12,31 +12,33 @@ class ProcessMemoryLimitTest {
 
     @ParameterizedTest
     @CsvSource({"64, 6", "256, 53", "512, 207", "1024, 514", "4096, 2933", "16384, 13378"})
-    void dataGetsWhatTheProgramLeaves(long limitMib, long maxmemoryMib) {
-        assertEquals(maxmemoryMib, new ProcessMemoryLimit(limitMib * MIB).maxmemoryBytes() / MIB);
+    void maxmemoryIsTheLimitMinusProcessOverhead(long limitMib, long maxmemoryMib) {
+        assertEquals(maxmemoryMib, new ProcessMemoryLimit(limitMib * MIB).defaultMaxmemoryBytes() / MIB);
     }
 
     @Test
     void withoutLimitMaxmemoryIsNotLimitedEither() {
-        assertEquals(0, new ProcessMemoryLimit(0).maxmemoryBytes());
-        assertTrue(new ProcessMemoryLimit(0).warning(0).isEmpty());
+        assertEquals(0, new ProcessMemoryLimit(0).defaultMaxmemoryBytes());
+        assertTrue(new ProcessMemoryLimit(0).configurationWarning(0).isEmpty());
     }
 
     @Test
-    void aLimitThatLeavesLittleForDataIsWorthAWarning() {
+    void limitThatLeavesLittleForDataCausesAWarning() {
         var limit = new ProcessMemoryLimit(128 * MIB);
         assertEquals(
                 "Of the 128 MiB that this process may use, only 12 MiB are left for data. Raise its memory limit to at least 256 MiB",
-                limit.warning(limit.maxmemoryBytes()).orElseThrow());
+                limit.configurationWarning(limit.defaultMaxmemoryBytes()).orElseThrow());
         var larger = new ProcessMemoryLimit(256 * MIB);
-        assertTrue(larger.warning(larger.maxmemoryBytes()).isEmpty());
+        assertTrue(larger.configurationWarning(larger.defaultMaxmemoryBytes()).isEmpty());
     }
 
     @Test
-    void aLargerMaxmemoryIsWorthAWarning() {
+    void tooLargeMaxmemoryCausesAWarning() {
         var limit = new ProcessMemoryLimit(512 * MIB);
-        assertTrue(limit.warning(207 * MIB).isEmpty());
-        assertTrue(limit.warning(400 * MIB).orElseThrow().startsWith("maxmemory is 400 MiB, but of the 512 MiB"));
-        assertTrue(limit.warning(0).orElseThrow().startsWith("maxmemory is 0 (no limit)"));
+        assertTrue(limit.configurationWarning(207 * MIB).isEmpty());
+        assertTrue(limit.configurationWarning(400 * MIB)
+                .orElseThrow()
+                .startsWith("maxmemory is 400 MiB, but of the 512 MiB"));
+        assertTrue(limit.configurationWarning(0).orElseThrow().startsWith("maxmemory is 0 (no limit)"));
     }
 }

@@ -25,6 +25,6 @@ class TlsDirectivesTest {
     private static String setKeyFile(String path, String... arguments) throws Exception {
         var config = Config.of(ConfigSources.read(List.of(arguments)), TlsDirectives.ALL);
         config.set(List.of(new Config.Assignment("tls-key-file", path)));
-        return config.text("tls-key-file");
+        return config.valueAsText("tls-key-file");
     }
 }

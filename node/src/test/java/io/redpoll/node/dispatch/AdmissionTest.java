@@ -187,7 +187,7 @@ class AdmissionTest {
         for (int i = 0; i < 2 * MEMORY_BYTES / value.length(); i++) {
             client.ask("SET other:" + i + " " + value);
         }
-        config.policy(EvictionPolicy.ALLKEYS_LRU).maxmemoryBytes(MEMORY_BYTES);
+        config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU).maxmemoryBytes(MEMORY_BYTES);
         for (int i = 0; i < 5; i++) {
             var replies = way.lines().stream().map(client::ask).toList();
             assertTrue(replies.getLast().endsWith("+OK"), replies::toString);

@@ -134,9 +134,9 @@ public final class ModelNode implements AutoCloseable {
 
     private ModelNode(Slab slab, boolean isRecording, String... directives) {
         this.slab = slab;
-        usedBefore = slab.usedExactly();
+        usedBefore = slab.exactUsedBytes();
         var config = config(directives);
-        keyspaceConfig = KeyspaceDirectives.follow(config);
+        keyspaceConfig = KeyspaceDirectives.createLiveConfig(config);
         keyspace = new Keyspace(keyspaceConfig, slab, () -> nowMs);
         var state = new ServingState(false, "0".repeat(40));
         dispatch = new TestDispatch(state, keyspace, journal, slab, () -> nowMs);
@@ -345,11 +345,11 @@ public final class ModelNode implements AutoCloseable {
     private void replay() {
         try (var other = empty();
                 var applier = other.dispatch.appliers().forJournal(other.keyspace);
-                var records = Objects.requireNonNull(journal.reader(0))) {
+                var records = Objects.requireNonNull(journal.openReader(0))) {
             while (records.poll(1 << 20)) {
-                long end = records.address() + records.length();
-                for (long frame = records.address(); frame < end; frame += Frame.size(frame)) {
-                    applier.apply(Frame.db(frame), Frame.payload(frame), Frame.length(frame));
+                long end = records.polledAddress() + records.polledBytes();
+                for (long frame = records.polledAddress(); frame < end; frame += Frame.size(frame)) {
+                    applier.apply(Frame.db(frame), Frame.payloadAddress(frame), Frame.payloadLength(frame));
                 }
             }
             expectSame(other, "the journal's replay");
@@ -360,10 +360,10 @@ public final class ModelNode implements AutoCloseable {
     private void replayInLanes() {
         try (var other = empty();
                 var replay = new Replay(other.dispatch.appliers(), other.keyspace, (_, _) -> {});
-                var records = Objects.requireNonNull(journal.reader(0))) {
+                var records = Objects.requireNonNull(journal.openReader(0))) {
             while (records.poll(1 << 20)) {
-                long end = records.address() + records.length();
-                for (long frame = records.address(); frame < end; frame += Frame.size(frame)) {
+                long end = records.polledAddress() + records.polledBytes();
+                for (long frame = records.polledAddress(); frame < end; frame += Frame.size(frame)) {
                     replay(frame, replay);
                 }
                 replay.finish();
@@ -375,7 +375,11 @@ public final class ModelNode implements AutoCloseable {
     private void replay(long frame, Replay into) {
         requests.clear();
         reader.forgetIncompleteRequest();
-        reader.read(Frame.payload(frame), Frame.payload(frame) + Frame.length(frame), requests, Integer.MAX_VALUE);
+        reader.read(
+                Frame.payloadAddress(frame),
+                Frame.payloadAddress(frame) + Frame.payloadLength(frame),
+                requests,
+                Integer.MAX_VALUE);
         int db = Frame.db(frame);
         for (int i = 0; i < requests.count(); i++) {
             var arguments = new Slice[requests.argumentCount(i)];
@@ -506,7 +510,7 @@ public final class ModelNode implements AutoCloseable {
         } finally {
             end();
         }
-        assertEquals(usedBefore, SLAB.usedExactly(), () -> "leaked after\n" + story());
+        assertEquals(usedBefore, SLAB.exactUsedBytes(), () -> "leaked after\n" + story());
     }
 
     private void end() {

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// A small log with a manifest, a base, two increments and every kind of line, in which bytes are changed.
 class AofChangedByteTest {
-    private static final Path LOG = AofNode.CONFIG.path();
+    private static final Path LOG = AofNode.CONFIG.appendDirectoryPath();
     private static final Path LAST = LOG.resolve("appendonly.aof.3.incr.aof");
     private static final String ACCEPT = "cluster-cli aof accept /data/appendonlydir/appendonly.aof.manifest";
     private static final CommandSink NOTHING = (_, _, _) -> {};
@@ -48,14 +48,14 @@ class AofChangedByteTest {
         disk.put(LAST, Arrays.copyOf(disk.bytes(LAST), disk.bytes(LAST).length - 5));
         try (var node = AofNode.on(disk)) {
             node.journal.begin(5, "sentinel two");
-            node.append(0, Frame.NOOP, "12345");
+            node.append(0, Frame.FLAG_NOOP, "12345");
             node.step();
             node.setBoth(1, "left", 2, "right", "both");
             node.set(0, "last", "in the last record");
         }
         var loaded = AofNode.load(disk, AofNode.CONFIG, commands);
         assertEquals(List.of(), loaded.warnings());
-        end = loaded.end();
+        end = loaded.endPosition();
         assertEquals(4, disk.list(LOG).size());
     }
 
@@ -103,7 +103,7 @@ class AofChangedByteTest {
             return "";
         }
         boolean isHarmless = found.equals(commands)
-                && loaded.end() == end
+                && loaded.endPosition() == end
                 && loaded.warnings().isEmpty();
         return isHarmless ? "" : "loaded " + loaded.warnings();
     }
@@ -117,7 +117,7 @@ class AofChangedByteTest {
         assertEquals(1, accept().size());
         try (var node = AofNode.on(disk)) {
             assertTrue(node.keys.containsValue(other));
-            assertTrue(node.loaded.edited());
+            assertTrue(node.loaded.isEdited());
             assertEquals(5, node.loaded.lastEpoch());
             node.journal.begin(6, "me");
             node.set(0, "after", "the edit");
@@ -143,7 +143,7 @@ class AofChangedByteTest {
         edit(AofNode.resp("SET", "early", "in the first increment"), "");
         assertRefused();
         accept();
-        assertEquals(commands.size() - 1, load().commands());
+        assertEquals(commands.size() - 1, load().commandCount());
     }
 
     @Test
@@ -160,7 +160,7 @@ class AofChangedByteTest {
         edit("file appendonly.aof.3.incr.aof seq 3 type i\n", "");
         assertRefused();
         accept();
-        assertEquals(2, load().commands());
+        assertEquals(2, load().commandCount());
     }
 
     @Test
@@ -173,7 +173,7 @@ class AofChangedByteTest {
     @Test
     void lastRecordCanBeRemovedByTruncatingTheFile() throws IOException {
         edit(AofNode.resp("SET", "last", "in the last record"), "");
-        assertEquals(commands.size() - 1, load().commands());
+        assertEquals(commands.size() - 1, load().commandCount());
         assertEquals(List.of(), load().warnings());
     }
 
@@ -181,8 +181,8 @@ class AofChangedByteTest {
     void commandsThatAnotherServerAppendedAreLoaded() throws IOException {
         var last = AofNode.resp("SET", "last", "in the last record");
         edit(last, last + AofNode.resp("SET", "from", "redis"));
-        assertEquals(commands.size() + 1, load().commands());
-        assertTrue(load().edited());
+        assertEquals(commands.size() + 1, load().commandCount());
+        assertTrue(load().isEdited());
         edit("last record", "LAST record");
         assertRefused();
     }
@@ -210,8 +210,8 @@ class AofChangedByteTest {
         edit("first increment", "FIRST increment");
         var copy =
                 new AofTruncatedCopy(AofNode.CONFIG, JournalConfigs.in("/copy").build(), disk, NOTHING);
-        assertThrows(JournalException.class, () -> copy.upTo(end));
-        assertThrows(JournalException.class, () -> new AofRollback(AofNode.CONFIG, disk).cut(end));
+        assertThrows(JournalException.class, () -> copy.copyUpToPosition(end));
+        assertThrows(JournalException.class, () -> new AofRollback(AofNode.CONFIG, disk).truncateAt(end));
     }
 
     private AofLoadResult load() throws IOException {

@@ -49,10 +49,10 @@ final class AofNode implements AutoCloseable {
         journal = new Journal(config, 64 << 10);
         try {
             loaded = new AofLoader(config, disk).load(new Recorder());
-            journal.resetTo(loaded.end(), loaded.epochs());
+            journal.resetTo(loaded.endPosition(), loaded.epochs());
             writer = threaded
                     ? AofWriter.start(journal, config, disk, () -> nowMs, loaded, errors::add)
-                    : AofWriter.unstarted(journal, config, disk, () -> nowMs, loaded, errors::add);
+                    : AofWriter.createUnstarted(journal, config, disk, () -> nowMs, loaded, errors::add);
         } catch (IOException e) {
             journal.close();
             throw e;
@@ -91,7 +91,7 @@ final class AofNode implements AutoCloseable {
         keys.put(otherDb + "/" + other, value);
         return append(
                 db,
-                Frame.TRANSACTION,
+                Frame.FLAG_TRANSACTION,
                 resp("SET", key, value) + resp("SELECT", Integer.toString(otherDb)) + resp("SET", other, value));
     }
 
@@ -102,7 +102,7 @@ final class AofNode implements AutoCloseable {
 
     /// Lets the writer do all pending work.
     void step() throws IOException {
-        while (writer.work()) {
+        while (writer.writePendingRecords()) {
             // until there is nothing left to write
         }
     }
@@ -113,7 +113,7 @@ final class AofNode implements AutoCloseable {
             int slash = each.getKey().indexOf('/');
             var text = resp("SELECT", each.getKey().substring(0, slash))
                     + resp("SET", each.getKey().substring(slash + 1), each.getValue());
-            rewrite.base().write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
+            rewrite.baseChannel().write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
         }
         return rewrite;
     }
@@ -153,12 +153,12 @@ final class AofNode implements AutoCloseable {
         }
 
         @Override
-        public void transactionBegins(int db) {
+        public void onTransactionStart(int db) {
             commands.add("{");
         }
 
         @Override
-        public void transactionEnds() {
+        public void onTransactionEnd() {
             commands.add("}");
         }
     }

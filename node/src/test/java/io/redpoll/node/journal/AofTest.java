@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Writing and loading are tested in one class, because a test of loading first needs files that the writer has made.
 @Tag("slow")
 class AofTest {
-    private static final Path LOG = AofNode.CONFIG.path();
+    private static final Path LOG = AofNode.CONFIG.appendDirectoryPath();
     private static final Path FIRST = LOG.resolve("appendonly.aof.1.incr.aof");
 
     private final MemoryDisk disk = new MemoryDisk();
@@ -51,7 +51,7 @@ class AofTest {
         node.set(3, "b", "2");
         node.step();
         node.setBoth(0, "c", 7, "d", "3");
-        node.append(0, Frame.NOOP, "12345");
+        node.append(0, Frame.FLAG_NOOP, "12345");
         node.set(0, "e", "4");
         node.step();
         node.set(0, "f", "5");
@@ -113,14 +113,14 @@ class AofTest {
         var strict = JournalConfigs.like(AofNode.CONFIG).strict().build();
         var loaded = AofNode.load(disk, strict, new ArrayList<>()).withoutHistory();
         try (var journal = new Journal(strict, 64 << 10)) {
-            journal.resetTo(loaded.end(), loaded.epochs());
-            var writer = AofWriter.unstarted(journal, strict, disk, () -> 0, loaded, _ -> {});
+            journal.resetTo(loaded.endPosition(), loaded.epochs());
+            var writer = AofWriter.createUnstarted(journal, strict, disk, () -> 0, loaded, _ -> {});
             journal.begin(2, "second");
             writer.close();
         }
 
         var commands = new ArrayList<String>();
-        assertTrue(AofNode.load(disk, strict, commands).edited());
+        assertTrue(AofNode.load(disk, strict, commands).isEdited());
         assertEquals(List.of("0: SET one 1"), commands);
     }
 
@@ -145,10 +145,10 @@ class AofTest {
                             "0: SET e 4",
                             "0: SET f 5"),
                     node.commands);
-            assertEquals(end, node.loaded.end());
+            assertEquals(end, node.loaded.endPosition());
             assertEquals(epochs, node.loaded.epochs());
             assertEquals(List.of(), node.loaded.warnings());
-            assertFalse(node.loaded.edited());
+            assertFalse(node.loaded.isEdited());
             assertEquals(end, node.journal.file().durable());
         }
     }
@@ -188,12 +188,12 @@ class AofTest {
             try (var node = AofNode.on(disk)) {
                 assertEquals(end, node.journal.end());
                 assertEquals(expected, node.keys);
-                assertFalse(node.loaded.edited(), () -> node.loaded.warnings().toString());
+                assertFalse(node.loaded.isEdited(), () -> node.loaded.warnings().toString());
                 for (int i = random.nextInt(40); i > 0; i--) {
                     switch (random.nextInt(12)) {
                         case 0 -> node.journal.begin(node.journal.epochs().epoch() + 1, "c" + i);
                         case 1 -> node.setBoth(1, "x" + i, random.nextInt(16), "y" + i, "v" + life);
-                        case 2 -> node.append(0, Frame.NOOP, "n".repeat(1 + random.nextInt(30)));
+                        case 2 -> node.append(0, Frame.FLAG_NOOP, "n".repeat(1 + random.nextInt(30)));
                         case 3 -> node.rewrite();
                         case 4 -> node.set(2, "large", "L".repeat(random.nextInt(400_000)));
                         case 5 -> node.step();
@@ -235,11 +235,11 @@ class AofTest {
         var manifestsLeft = new AtomicInteger(Integer.MAX_VALUE);
         var filling = new ForwardingDisk(disk) {
             @Override
-            public void replace(Path path, String text) throws IOException {
+            public void replaceAtomically(Path path, String text) throws IOException {
                 if (manifestsLeft.getAndDecrement() == 0) {
                     throw new DiskFullException(new IOException("No space left on device"));
                 }
-                super.replace(path, text);
+                super.replaceAtomically(path, text);
             }
         };
         try (var node = AofNode.on(filling)) {
@@ -264,16 +264,16 @@ class AofTest {
 
     /// A rollback leaves such a manifest. The next increment gets the name from its history.
     @Test
-    void historyIsForgottenEvenIfThereIsNoRoomForTheManifest() throws IOException {
+    void oldFilesAreDeletedEvenWithoutRoomForTheManifest() throws IOException {
         var full = new ForwardingDisk(disk) {
             @Override
-            public void replace(Path path, String text) throws IOException {
+            public void replaceAtomically(Path path, String text) throws IOException {
                 throw new DiskFullException(new IOException("No space left on device"));
             }
         };
         var manifest = Manifest.parse(LOG, "file a.1.incr.aof seq 1 type i\nfile a.2.incr.aof seq 2 type h\n");
 
-        assertEquals(List.of(), manifest.withoutHistory(full, LOG, "a").history());
+        assertEquals(List.of(), manifest.deleteHistoryFiles(full, LOG, "a").history());
     }
 
     @Test
@@ -293,7 +293,7 @@ class AofTest {
     }
 
     @Test
-    void aWriteThatIsCutAnywhereLosesItsOwnRecordsOnly() throws IOException {
+    void tornWriteLosesOnlyItsOwnRecords() throws IOException {
         var node = written();
         node.kill();
         var whole = disk.bytes(FIRST);
@@ -316,10 +316,10 @@ class AofTest {
                         () -> "cut at " + at);
             }
             try (var again = AofNode.on(torn)) {
-                assertFalse(again.loaded.edited(), () -> "cut at " + at + ": " + again.loaded.warnings());
-                assertTrue(again.loaded.end() >= previousEnd, () -> "cut at " + at);
+                assertFalse(again.loaded.isEdited(), () -> "cut at " + at + ": " + again.loaded.warnings());
+                assertTrue(again.loaded.endPosition() >= previousEnd, () -> "cut at " + at);
                 assertTrue(again.commands.size() >= 2);
-                previousEnd = again.loaded.end();
+                previousEnd = again.loaded.endPosition();
                 again.set(9, "after", "cut");
             }
             try (var third = AofNode.on(torn)) {
@@ -356,7 +356,7 @@ class AofTest {
     }
 
     @Test
-    void anAcceptedEditLoadsButItsHistoryIsNoLongerClaimed() throws IOException {
+    void acceptedEditLoadsWithoutItsEpochHistory() throws IOException {
         var node = written();
         long end = node.journal.end();
         node.kill();
@@ -367,10 +367,10 @@ class AofTest {
                         .getBytes(StandardCharsets.UTF_8));
         AofEdits.accept(AofNode.CONFIG, disk, (_, _, _) -> {});
         try (var again = AofNode.on(disk)) {
-            assertTrue(again.loaded.edited());
+            assertTrue(again.loaded.isEdited());
             assertEquals(EpochTable.EMPTY, again.loaded.epochs());
             assertEquals(4, again.loaded.lastEpoch());
-            assertEquals(end, again.loaded.end(), "positions never go back");
+            assertEquals(end, again.loaded.endPosition(), "positions never go back");
             assertNull(again.keys.get("3/b"));
             assertEquals(5, again.keys.size());
             assertTrue(
@@ -379,13 +379,13 @@ class AofTest {
             again.rewrite();
         }
         try (var third = AofNode.on(disk)) {
-            assertFalse(third.loaded.edited(), third.loaded.warnings()::toString);
+            assertFalse(third.loaded.isEdited(), third.loaded.warnings()::toString);
             assertEquals(5, third.loaded.epochs().epoch());
         }
     }
 
     @Test
-    void aBaseIsCheckedToo() throws IOException {
+    void baseFileIsVerifiedToo() throws IOException {
         try (var node = written()) {
             node.rewrite();
         }
@@ -400,7 +400,7 @@ class AofTest {
     }
 
     @Test
-    void aTailIsCutAtAnyRecordAndSaved() throws IOException {
+    void rollbackCutsAtAnyRecordAndSavesTheTail() throws IOException {
         var ends = new ArrayList<Long>();
         var node = written();
         node.rewrite();
@@ -422,9 +422,9 @@ class AofTest {
             long offset = ends.get(i);
             var copy = disk.copy();
             var tail = new AofRollback(AofNode.CONFIG, copy);
-            assertThrows(JournalException.class, () -> tail.cut(offset - 8));
-            assertThrows(JournalException.class, () -> tail.cut(8));
-            var saved = tail.cut(offset);
+            assertThrows(JournalException.class, () -> tail.truncateAt(offset - 8));
+            assertThrows(JournalException.class, () -> tail.truncateAt(8));
+            var saved = tail.truncateAt(offset);
             if (offset == end) {
                 assertNull(saved);
             } else {
@@ -433,8 +433,8 @@ class AofTest {
                         .startsWith("*2\r\n$6\r\nSELECT"));
             }
             try (var again = AofNode.on(copy)) {
-                assertEquals(offset, again.loaded.end());
-                assertFalse(again.loaded.edited(), again.loaded.warnings()::toString);
+                assertEquals(offset, again.loaded.endPosition());
+                assertFalse(again.loaded.isEdited(), again.loaded.warnings()::toString);
                 assertEquals(List.of(), again.loaded.warnings());
                 again.set(0, "after", "cut");
             }
@@ -448,7 +448,7 @@ class AofTest {
     @Test
     void aWriterThatIsSwitchedOffAfterAResetKeepsNoRecords() throws IOException {
         try (var node = written()) {
-            node.journal.resetTo(1_000_000, EpochTable.EMPTY.with(12, 900_000, "master"));
+            node.journal.resetTo(1_000_000, EpochTable.EMPTY.withEpoch(12, 900_000, "master"));
             node.beginRewrite();
 
             node.writer.switchOff();
@@ -462,9 +462,9 @@ class AofTest {
     }
 
     @Test
-    void afterAResetTheOldLogStaysUntilTheNewBaseIsThere() throws IOException {
+    void oldLogStaysAfterAResetUntilTheNewBaseExists() throws IOException {
         var node = written();
-        node.journal.resetTo(1_000_000, EpochTable.EMPTY.with(12, 900_000, "master"));
+        node.journal.resetTo(1_000_000, EpochTable.EMPTY.withEpoch(12, 900_000, "master"));
         node.keys.clear();
         node.keys.put("0/new", "base");
         var rewrite = node.beginRewrite();
@@ -494,9 +494,9 @@ class AofTest {
             assertEquals(
                     1_000_000
                             + 2
-                                    * Frame.sizeOf(AofNode.resp("SET", "newer", "increment")
+                                    * Frame.sizeForPayload(AofNode.resp("SET", "newer", "increment")
                                             .length()),
-                    again.loaded.end());
+                    again.loaded.endPosition());
             assertEquals(12, again.loaded.epochs().epoch());
             assertEquals(List.of(), again.loaded.warnings());
         }
@@ -513,13 +513,13 @@ class AofTest {
             journal.append(0, 1, 0, payload.address(), payload.length());
             var rewrite = writer.begin(false);
             journal.append(0, 1, 0, payload.address(), payload.length());
-            rewrite.base().write(ByteBuffer.wrap(payload.toBytes(Integer.MAX_VALUE)));
+            rewrite.baseChannel().write(ByteBuffer.wrap(payload.toBytes(Integer.MAX_VALUE)));
             rewrite.commit();
         }
         var commands = new ArrayList<String>();
         var loaded = AofNode.load(disk, config, commands);
         assertEquals(List.of("0: SET a b", "0: SET a b"), commands);
-        assertEquals(3L * Frame.sizeOf(payload.length()), loaded.end());
+        assertEquals(3L * Frame.sizeForPayload(payload.length()), loaded.endPosition());
     }
 
     @Test
@@ -546,7 +546,7 @@ class AofTest {
             var torn = disk.copy();
             torn.put(FIRST, Arrays.copyOf(whole, length));
             var commands = new ArrayList<String>();
-            long end = AofNode.load(torn.copy(), AofNode.CONFIG, commands).end();
+            long end = AofNode.load(torn.copy(), AofNode.CONFIG, commands).endPosition();
             for (int failAt = 1; failAt <= 6; failAt++) {
                 var random = new Random(length * 10L + failAt);
                 var device = torn.copy();
@@ -559,8 +559,8 @@ class AofTest {
                     assertEquals("Input/output error", e.getMessage(), () -> "cut at " + at);
                 }
                 try (var again = AofNode.on(device.crash(random))) {
-                    assertEquals(end, again.loaded.end(), () -> "cut at " + at);
-                    assertFalse(again.loaded.edited(), again.loaded.warnings()::toString);
+                    assertEquals(end, again.loaded.endPosition(), () -> "cut at " + at);
+                    assertFalse(again.loaded.isEdited(), again.loaded.warnings()::toString);
                 }
             }
         }
@@ -605,10 +605,10 @@ class AofTest {
         }
         var after = device.crash(random);
         try (var node = AofNode.on(after)) {
-            long end = node.loaded.end();
+            long end = node.loaded.endPosition();
             long expectedAtLeast = durable;
             assertTrue(end >= expectedAtLeast && end <= written, () -> end + " of " + expectedAtLeast);
-            assertFalse(node.loaded.edited(), node.loaded.warnings()::toString);
+            assertFalse(node.loaded.isEdited(), node.loaded.warnings()::toString);
             assertEquals(states.get(end), node.keys.toString());
         }
         return failed;
@@ -649,7 +649,7 @@ class AofTest {
         assertThrows(IOException.class, node.writer::close);
         node.journal.close();
         try (var restarted = AofNode.on(disk.copy())) {
-            assertEquals(durable, restarted.loaded.end());
+            assertEquals(durable, restarted.loaded.endPosition());
             assertEquals(List.of(), restarted.loaded.warnings());
         }
     }
@@ -670,7 +670,7 @@ class AofTest {
     void groupCommitReportsEveryPosition() throws IOException {
         var told = new AtomicLong();
         try (var node = new AofNode(disk, AofNode.CONFIG, true)) {
-            node.journal.file().onDurable(told::set);
+            node.journal.file().addDurableListener(told::set);
             for (int i = 0; i < 1000; i++) {
                 long end = node.set(0, "k" + i, "v");
                 if (i % 100 == 0) {
@@ -678,11 +678,11 @@ class AofTest {
                 }
             }
         }
-        assertEquals(1000, AofNode.load(disk, AofNode.CONFIG, new ArrayList<>()).commands());
+        assertEquals(1000, AofNode.load(disk, AofNode.CONFIG, new ArrayList<>()).commandCount());
     }
 
     @Test
-    void dataWithoutAManifestIsNotOverlooked() throws IOException {
+    void dataFilesWithoutAManifestAreRefused() throws IOException {
         written().kill();
         disk.delete(LOG.resolve("appendonly.aof.manifest"));
         assertThrows(JournalException.class, () -> AofNode.on(disk));
@@ -709,9 +709,9 @@ class AofTest {
                 }
             });
             boolean isOurs = content.equals(ours);
-            assertEquals(isOurs ? 4096 : 0, loaded.end());
+            assertEquals(isOurs ? 4096 : 0, loaded.endPosition());
             assertEquals(isOurs ? 3 : 0, loaded.lastEpoch());
-            assertEquals(!isOurs, loaded.edited());
+            assertEquals(!isOurs, loaded.isEdited());
         }
     }
 }

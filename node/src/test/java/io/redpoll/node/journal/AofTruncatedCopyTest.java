@@ -48,12 +48,12 @@ class AofTruncatedCopyTest {
         // Start at the position of the rewrite, because everything before it is in the base.
         for (int i = 10; i < ends.size(); i++) {
             var to = target();
-            var made = copyTo(to).upTo(ends.get(i));
-            assertEquals(ends.get(i), made.end());
+            var made = copyTo(to).copyUpToPosition(ends.get(i));
+            assertEquals(ends.get(i), made.endPosition());
             assertEquals(i == ends.size() - 1, made.isWhole());
             assertFalse(AofCheck.run(to, disk, NOTHING).isEdited());
             try (var node = new AofNode(disk, to, false)) {
-                assertEquals(ends.get(i), node.loaded.end());
+                assertEquals(ends.get(i), node.loaded.endPosition());
                 assertEquals(3, node.loaded.epochs().epoch());
                 assertEquals(keys.get(i), node.keys.size());
                 node.set(0, "after", "1");
@@ -63,9 +63,9 @@ class AofTruncatedCopyTest {
                 assertEquals("1", again.keys.get("0/after"));
             }
         }
-        var between = refusal(() -> copyTo(target()).upTo(ends.getLast() - 4));
+        var between = refusal(() -> copyTo(target()).copyUpToPosition(ends.getLast() - 4));
         assertTrue(between.contains("no record that begins at position"), between);
-        var inBase = refusal(() -> copyTo(target()).upTo(ends.getFirst()));
+        var inBase = refusal(() -> copyTo(target()).copyUpToPosition(ends.getFirst()));
         assertTrue(inBase.contains("nothing is copied"), inBase);
     }
 
@@ -81,7 +81,7 @@ class AofTruncatedCopyTest {
     }
 
     @Test
-    void damageAfterTheCutIsIgnoredAndBeforeItIsReported() throws IOException {
+    void onlyDamageBeforeTheCutIsReported() throws IOException {
         long first;
         long second;
         try (var node = AofNode.on(disk)) {
@@ -92,7 +92,7 @@ class AofTruncatedCopyTest {
             node.set(0, "three", "third");
             node.step();
         }
-        var increment = AofNode.CONFIG.path().resolve("appendonly.aof.1.incr.aof");
+        var increment = AofNode.CONFIG.appendDirectoryPath().resolve("appendonly.aof.1.incr.aof");
         int at = text(increment).indexOf("second");
         var bytes = disk.bytes(increment);
         bytes[at] ^= 1;
@@ -106,10 +106,10 @@ class AofTruncatedCopyTest {
                 found.problems().getFirst().contains("byte " + batchAt + " begins a batch"),
                 found.problems().getFirst());
 
-        var refused = refusal(() -> copyTo(target()).upTo(second));
+        var refused = refusal(() -> copyTo(target()).copyUpToPosition(second));
         assertTrue(refused.contains("Everything before position " + first), refused);
         var to = target();
-        assertEquals(1, copyTo(to).upTo(first).commands());
+        assertEquals(1, copyTo(to).copyUpToPosition(first).commandCount());
         try (var node = new AofNode(disk, to, false)) {
             assertEquals("{0/one=first}", node.keys.toString());
         }
@@ -128,16 +128,16 @@ class AofTruncatedCopyTest {
             node.setBoth(0, "two", 1, "three", "later");
             node.step();
         }
-        var text = text(AofNode.CONFIG.path().resolve("appendonly.aof.1.incr.aof"));
+        var text = text(AofNode.CONFIG.appendDirectoryPath().resolve("appendonly.aof.1.incr.aof"));
         assertTrue(text.contains("\r\n#TS:" + last + "\r\n"), text);
 
         var to = target();
-        assertEquals(end, copyTo(to).upToSecond(last).end());
+        assertEquals(end, copyTo(to).copyUpToSecond(last).endPosition());
         try (var node = new AofNode(disk, to, false)) {
             assertEquals("{0/one=1}", node.keys.toString());
         }
-        assertTrue(copyTo(target()).upToSecond(last + 10).isWhole());
-        var early = refusal(() -> copyTo(target()).upToSecond(last - 10));
+        assertTrue(copyTo(target()).copyUpToSecond(last + 10).isWhole());
+        var early = refusal(() -> copyTo(target()).copyUpToSecond(last - 10));
         assertTrue(early.contains("has timestamps only from"), early);
     }
 
@@ -164,12 +164,12 @@ class AofTruncatedCopyTest {
             node.step();
         }
         long wanted = (begin + 90 * minute) / 1000;
-        var refused = refusal(() -> copyTo(target()).upToSecond(wanted));
+        var refused = refusal(() -> copyTo(target()).copyUpToSecond(wanted));
         var positions = first + " (before 2027-01-15T11:00:00Z), " + second + " (before 2027-01-15T10:00:00Z)";
         assertTrue(refused.endsWith(positions), refused);
-        assertEquals(3, copyTo(target()).upTo(second).commands());
-        assertEquals(first, copyTo(target()).upToSecond(begin / 1000).end());
-        var atTheEnd = refusal(() -> copyTo(target()).upToSecond((begin + 150 * minute) / 1000));
+        assertEquals(3, copyTo(target()).copyUpToPosition(second).commandCount());
+        assertEquals(first, copyTo(target()).copyUpToSecond(begin / 1000).endPosition());
+        var atTheEnd = refusal(() -> copyTo(target()).copyUpToSecond((begin + 150 * minute) / 1000));
         assertTrue(atTheEnd.endsWith("(the end)"), atTheEnd);
     }
 
@@ -182,13 +182,13 @@ class AofTruncatedCopyTest {
             node.step();
         }
         var to = target();
-        var left = to.path().resolve("appendonly.aof.1.incr.aof");
+        var left = to.appendDirectoryPath().resolve("appendonly.aof.1.incr.aof");
         disk.put(left, new byte[] {1});
-        assertTrue(refusal(() -> copyTo(to).upTo(end)).contains("is not empty"));
+        assertTrue(refusal(() -> copyTo(to).copyUpToPosition(end)).contains("is not empty"));
         assertEquals(1, disk.bytes(left).length);
         var withData = target();
         disk.put(withData.directory().resolve("dump.rdb"), new byte[] {1});
-        assertTrue(refusal(() -> copyTo(withData).upTo(end)).contains("is not empty"));
+        assertTrue(refusal(() -> copyTo(withData).copyUpToPosition(end)).contains("is not empty"));
     }
 
     @Test
@@ -197,7 +197,7 @@ class AofTruncatedCopyTest {
             node.set(0, "one", "1");
             node.step();
         }
-        var refused = refusal(() -> copyTo(target()).upToSecond(1_800_000_000));
+        var refused = refusal(() -> copyTo(target()).copyUpToSecond(1_800_000_000));
         assertTrue(refused.contains("aof-timestamp-enabled was not on"), refused);
     }
 
@@ -208,15 +208,15 @@ class AofTruncatedCopyTest {
             node.set(0, "two", "2");
             node.step();
         }
-        var increment = AofNode.CONFIG.path().resolve("appendonly.aof.1.incr.aof");
+        var increment = AofNode.CONFIG.appendDirectoryPath().resolve("appendonly.aof.1.incr.aof");
         var edited = text(increment).replace(AofNode.resp("SET", "one", "1"), AofNode.resp("SET", "one", "12345"));
         disk.put(increment, edited.getBytes(StandardCharsets.ISO_8859_1));
         AofEdits.accept(AofNode.CONFIG, disk, NOTHING);
-        assertTrue(AofNode.load(disk, AofNode.CONFIG, new ArrayList<>()).edited());
+        assertTrue(AofNode.load(disk, AofNode.CONFIG, new ArrayList<>()).isEdited());
         var strict = JournalConfigs.like(AofNode.CONFIG).strict().build();
         var refused = refusal(() -> AofNode.load(disk, strict, new ArrayList<>()));
         assertTrue(refused.contains("With aof-verify strict"), refused);
-        assertTrue(refusal(() -> copyTo(target()).upTo(8)).contains("it was edited"));
+        assertTrue(refusal(() -> copyTo(target()).copyUpToPosition(8)).contains("it was edited"));
         assertTrue(AofCheck.run(AofNode.CONFIG, disk, NOTHING).isEdited());
     }
 

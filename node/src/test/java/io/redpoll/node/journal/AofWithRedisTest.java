@@ -34,7 +34,7 @@ class AofWithRedisTest {
     }
 
     @Test
-    void redisLoadsWhatWeWriteAndWeLoadWhatItAdds() throws Exception {
+    void redisLoadsOurLogAndWeLoadItsAppends() throws Exception {
         long end;
         try (var node = new AofNode(Disk.system(), config(), true)) {
             node.journal.begin(1, "x".repeat(128));
@@ -44,14 +44,14 @@ class AofWithRedisTest {
             var rewrite = node.beginRewrite();
             node.set(0, "key 0", "after");
             rewrite.commit();
-            node.append(0, Frame.NOOP, "nothing");
+            node.append(0, Frame.FLAG_NOOP, "nothing");
             node.setBoth(1, "one", 2, "other", "both");
             node.journal.begin(2, "ü %+=");
             node.set(0, "large", "L".repeat(300_000));
             end = node.journal.end();
         }
         try (var node = new AofNode(Disk.system(), config(), true)) {
-            assertEquals(end, node.loaded.end());
+            assertEquals(end, node.loaded.endPosition());
             assertEquals(1003, node.keys.size());
             assertEquals(2, node.loaded.epochs().epoch());
         }
@@ -67,7 +67,7 @@ class AofWithRedisTest {
         }
         try (var node = new AofNode(Disk.system(), config(), true)) {
             assertEquals("yes", node.keys.get("1/from redis"));
-            assertTrue(node.loaded.edited(), "others know nothing of what redis added");
+            assertTrue(node.loaded.isEdited(), "others know nothing of what redis added");
             node.set(1, "from us", "too");
         }
         try (var redis = new Redis(directory, "--aof-use-rdb-preamble", "no")) {
@@ -77,7 +77,7 @@ class AofWithRedisTest {
     }
 
     @Test
-    void weLoadWhatRedisRewrote() throws Exception {
+    void logRewrittenByRedisIsLoaded() throws Exception {
         try (var redis = new Redis(directory, "--aof-use-rdb-preamble", "no", "--aof-timestamp-enabled", "yes")) {
             redis.call("SET", "a", "1");
             redis.call("SELECT", "5");
@@ -90,8 +90,8 @@ class AofWithRedisTest {
         var commands = new ArrayList<String>();
         var loaded = AofNode.load(Disk.system(), config(), commands);
         assertEquals(List.of("0: SET a 1", "5: SET b 2", "5: SET c 3"), commands);
-        assertTrue(loaded.found());
-        assertTrue(loaded.edited());
+        assertTrue(loaded.hasFiles());
+        assertTrue(loaded.isEdited());
         assertFalse(loaded.warnings().isEmpty());
     }
 

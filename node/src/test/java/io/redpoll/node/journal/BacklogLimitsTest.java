@@ -44,29 +44,29 @@ class BacklogLimitsTest {
     void backlogTakesOnlyFreeMemory() {
         append(1_500, 100_000);
         assertFalse(ceiling.isNearCeiling());
-        assertTrue(journal.end() - journal.heldFrom() > 80 * MIB);
+        assertTrue(journal.end() - journal.backlogStart() > 80 * MIB);
         otherBytes = 80 * MIB;
-        journal.trim(0);
+        journal.trimMemory(0);
         assertFalse(ceiling.isNearCeiling());
     }
 
     @Test
     void spareChunksAreFreedWhenTheWritesEnd() {
         journal.configure(JournalConfigs.in("none").backlog(0).replicaLag(0).build());
-        try (var _ = journal.reader(0)) {
+        try (var _ = journal.openReader(0)) {
             append(80, 100_000);
         }
-        journal.trim(0);
+        journal.trimMemory(0);
         assertTrue(journal.memoryBytes() > 4 * MIB);
 
-        journal.trim(TimeUnit.SECONDS.toNanos(3));
+        journal.trimMemory(TimeUnit.SECONDS.toNanos(3));
 
         assertEquals(MIB, journal.memoryBytes());
     }
 
     @Test
-    void stalledReaderIsLostNearTheCeiling() {
-        try (var reader = Objects.requireNonNull(journal.reader(0))) {
+    void stalledReaderIsDroppedNearTheMemoryCeiling() {
+        try (var reader = Objects.requireNonNull(journal.openReader(0))) {
             append(900, 100_000);
             assertFalse(reader.isLost());
             append(600, 100_000);
@@ -76,13 +76,13 @@ class BacklogLimitsTest {
 
     @Test
     void lastLargeRecordIsFreedWithoutAnotherAppend() {
-        try (var file = Objects.requireNonNull(journal.reader(0, false))) {
-            try (var stalled = Objects.requireNonNull(journal.reader(0))) {
+        try (var file = Objects.requireNonNull(journal.openReader(0, false))) {
+            try (var stalled = Objects.requireNonNull(journal.openReader(0))) {
                 append(1, 20 * MIB);
                 otherBytes = ceiling.roomBytes();
-                journal.trim(0);
+                journal.trimMemory(0);
                 assertFalse(stalled.isLost());
-                journal.trim(TimeUnit.SECONDS.toNanos(2));
+                journal.trimMemory(TimeUnit.SECONDS.toNanos(2));
                 assertTrue(stalled.isLost());
             }
             assertTrue(file.poll(MIB));
@@ -90,7 +90,7 @@ class BacklogLimitsTest {
             assertTrue(journal.memoryBytes() <= 2 * MIB);
             append(1, 10);
             assertTrue(file.poll(MIB));
-            assertEquals(journal.end(), file.end());
+            assertEquals(journal.end(), file.endPosition());
         }
     }
 
@@ -105,12 +105,12 @@ class BacklogLimitsTest {
     @Test
     void writesPauseForTheFileSoonerAboveTheCeiling() {
         var file = journal.file();
-        file.writtenTo(0, file.generation());
-        file.chunkAdded(10 * MIB);
+        file.markWrittenTo(0, file.resetGeneration());
+        file.onChunkAdded(10 * MIB);
         assertFalse(file.isCongested());
 
         otherBytes = ceiling.bytes() + 10 * MIB;
-        file.chunkAdded(11 * MIB);
+        file.onChunkAdded(11 * MIB);
 
         assertTrue(file.isCongested());
     }

@@ -32,7 +32,7 @@ class JournalStressTest {
                 var threads = Executors.newCachedThreadPool()) {
             var readers = new ArrayList<Future<?>>();
             for (int i = 0; i < 2; i++) {
-                var reader = Objects.requireNonNull(journal.reader(0));
+                var reader = Objects.requireNonNull(journal.openReader(0));
                 readers.add(threads.submit(readAll(reader)));
             }
             var appenders = new ArrayList<Future<?>>();
@@ -79,15 +79,15 @@ class JournalStressTest {
                 int seen = 0;
                 while (seen < APPENDERS * RECORDS) {
                     if (!reader.poll(1 + seen % 5000)) {
-                        reader.await(50_000_000);
+                        reader.awaitAppend(50_000_000);
                         continue;
                     }
                     assertEquals(position, reader.position());
-                    for (long at = 0; at < reader.length(); at += Frame.size(reader.address() + at)) {
-                        check(reader.address() + at, next);
+                    for (long at = 0; at < reader.polledBytes(); at += Frame.size(reader.polledAddress() + at)) {
+                        check(reader.polledAddress() + at, next);
                         seen++;
                     }
-                    position = reader.end();
+                    position = reader.endPosition();
                 }
             }
             return null;
@@ -95,12 +95,12 @@ class JournalStressTest {
     }
 
     private static void check(long frame, long[] next) {
-        long payload = Frame.payload(frame);
+        long payload = Frame.payloadAddress(frame);
         int appender = (int) Memory.getLong(payload);
         long number = Memory.getLong(payload + 8);
         assertEquals(next[appender]++, number);
         assertEquals(appender, Frame.db(frame));
-        int length = Frame.length(frame);
+        int length = Frame.payloadLength(frame);
         for (int at = 16; at < length; at++) {
             if (Memory.getByte(payload + at) != (byte) (number | 1)) {
                 throw new AssertionError("byte " + at + " of record " + number + " of " + appender);

@@ -28,7 +28,7 @@ class JournalTest {
     private final Journal journal = new Journal(CONFIG, 1024);
 
     @AfterEach
-    void freesItsMemory() {
+    void closeAndCheckMemoryIsFreed() {
         journal.close();
         assertEquals(0, journal.memoryBytes());
     }
@@ -41,10 +41,10 @@ class JournalTest {
     private static List<String> drain(Reader reader) {
         var texts = new ArrayList<String>();
         while (reader.poll(256)) {
-            for (long at = 0; at < reader.length(); at += Frame.size(reader.address() + at)) {
-                long frame = reader.address() + at;
+            for (long at = 0; at < reader.polledBytes(); at += Frame.size(reader.polledAddress() + at)) {
+                long frame = reader.polledAddress() + at;
                 texts.add(new Slice()
-                        .point(Frame.payload(frame), Frame.length(frame))
+                        .point(Frame.payloadAddress(frame), Frame.payloadLength(frame))
                         .toString());
             }
         }
@@ -52,7 +52,7 @@ class JournalTest {
     }
 
     @Test
-    void aPositionIsTheSumOfTheFramesBefore() {
+    void positionIsTheTotalSizeOfEarlierFrames() {
         assertEquals(16, append("x"));
         assertEquals(32, append("12345678"));
         assertEquals(56, append("123456789"));
@@ -62,7 +62,7 @@ class JournalTest {
 
     @Test
     void readerSeesRecordsInOrderAcrossChunks() {
-        try (var reader = opened(journal.reader(0))) {
+        try (var reader = opened(journal.openReader(0))) {
             var expected = new ArrayList<String>();
             var random = new Random(Seed.get());
             for (int i = 0; i < 2000; i++) {
@@ -77,30 +77,30 @@ class JournalTest {
     }
 
     @Test
-    void aReaderIsFoundWhileAnAppenderIsAboutToAddAChunk() {
-        var full = journal.current();
+    void readerOpensWhileAnAppenderIsAboutToAddAChunk() {
+        var full = journal.currentChunk();
         long start = full.reserve(full.capacity + 8);
-        CompletableFuture.runAsync(() -> opened(journal.reader(0)).close())
+        CompletableFuture.runAsync(() -> opened(journal.openReader(0)).close())
                 .orTimeout(20, TimeUnit.SECONDS)
                 .join();
-        journal.seal(full, start, 8);
+        journal.sealAndAddChunk(full, start, 8);
     }
 
     @Test
     void frameKeepsItsHeaderFields() {
-        try (var reader = opened(journal.reader(0))) {
+        try (var reader = opened(journal.openReader(0))) {
             append("hello");
             assertTrue(reader.poll(100));
-            assertEquals(3, Frame.db(reader.address()));
-            assertEquals(77, Frame.slot(reader.address()));
-            assertEquals(0, Frame.flags(reader.address()));
-            assertEquals(5, Frame.length(reader.address()));
+            assertEquals(3, Frame.db(reader.polledAddress()));
+            assertEquals(77, Frame.slot(reader.polledAddress()));
+            assertEquals(0, Frame.flags(reader.polledAddress()));
+            assertEquals(5, Frame.payloadLength(reader.polledAddress()));
         }
     }
 
     @Test
     void memoryIsBoundedWhileTheReaderKeepsUp() {
-        try (var reader = opened(journal.reader(0))) {
+        try (var reader = opened(journal.openReader(0))) {
             for (int i = 0; i < 100_000; i++) {
                 append("a record of some length");
                 if (i % 10 == 0) {
@@ -120,7 +120,7 @@ class JournalTest {
     }
 
     @Test
-    void theBacklogIsHeldForReadersThatComeLater() {
+    void backlogIsKeptForLaterReaders() {
         journal.configure(JournalConfigs.like(CONFIG).backlog(10_000).build());
         long middle = 0;
         for (int i = 0; i < 1000; i++) {
@@ -129,18 +129,18 @@ class JournalTest {
                 middle = end;
             }
         }
-        assertNull(journal.reader(0));
-        assertNull(journal.reader(middle + 8), "not a frame's boundary");
-        assertNull(journal.reader(journal.end() + 8), "not written yet");
-        assertTrue(journal.end() - journal.heldFrom() >= 10_000);
-        try (var reader = opened(journal.reader(middle))) {
+        assertNull(journal.openReader(0));
+        assertNull(journal.openReader(middle + 8), "not a frame's boundary");
+        assertNull(journal.openReader(journal.end() + 8), "not written yet");
+        assertTrue(journal.end() - journal.backlogStart() >= 10_000);
+        try (var reader = opened(journal.openReader(middle))) {
             assertEquals("record 801", drain(reader).getFirst());
         }
     }
 
     @Test
-    void aReplicaTooFarBehindLosesItsPlaceAndItsMemory() {
-        try (var reader = opened(journal.reader(0))) {
+    void laggingReplicaIsDroppedAndItsChunksAreFreed() {
+        try (var reader = opened(journal.openReader(0))) {
             journal.configure(
                     JournalConfigs.in("none").backlog(0).replicaLag(4096).build());
             append("first");
@@ -149,7 +149,7 @@ class JournalTest {
                 append("record " + i);
             }
             assertTrue(reader.isLost());
-            assertEquals(5, Frame.length(reader.address()), "what it had polled is still there");
+            assertEquals(5, Frame.payloadLength(reader.polledAddress()), "what it had polled is still there");
             assertFalse(reader.poll(100));
         }
         append("more");
@@ -158,7 +158,7 @@ class JournalTest {
 
     @Test
     void aReplicaMayTakeARecordLargerThanItsLimit() {
-        try (var reader = opened(journal.reader(0))) {
+        try (var reader = opened(journal.openReader(0))) {
             journal.configure(
                     JournalConfigs.in("none").backlog(0).replicaLag(4096).build());
             append("first");
@@ -170,21 +170,23 @@ class JournalTest {
     }
 
     @Test
-    void aReplicasJournalIsTheMastersByteForByte() {
+    void replicaJournalMatchesMasterByteForByte() {
         try (var replica = new Journal(CONFIG, 2048);
-                var reader = opened(journal.reader(0))) {
+                var reader = opened(journal.openReader(0))) {
             journal.begin(7, "someone");
             for (int i = 0; i < 500; i++) {
                 append("x".repeat(1 + i * 7 % 300));
             }
             append("y".repeat(10_000));
-            try (var copy = opened(replica.reader(0))) {
+            try (var copy = opened(replica.openReader(0))) {
                 while (reader.poll(700)) {
                     assertEquals(
-                            reader.end(), replica.appendFrames(reader.position(), reader.address(), reader.length()));
+                            reader.endPosition(),
+                            replica.appendFrames(reader.position(), reader.polledAddress(), reader.polledBytes()));
                     assertThrows(
                             IllegalArgumentException.class,
-                            () -> replica.appendFrames(reader.position(), reader.address(), reader.length()));
+                            () -> replica.appendFrames(
+                                    reader.position(), reader.polledAddress(), reader.polledBytes()));
                 }
                 assertEquals(501 + 1, drain(copy).size());
             }
@@ -197,14 +199,14 @@ class JournalTest {
     @Test
     void resetContinuesAtANewPositionAndDropsAllReaders() {
         append("old");
-        try (var reader = opened(journal.reader(0))) {
-            journal.resetTo(1_000_000, EpochTable.EMPTY.with(3, 500, "a"));
+        try (var reader = opened(journal.openReader(0))) {
+            journal.resetTo(1_000_000, EpochTable.EMPTY.withEpoch(3, 500, "a"));
             assertTrue(reader.isLost());
             assertFalse(reader.poll(100));
         }
         assertEquals(1_000_000, journal.end());
         assertEquals(1_000_016, append("new"));
-        try (var reader = opened(journal.reader(1_000_000))) {
+        try (var reader = opened(journal.openReader(1_000_000))) {
             assertEquals(List.of("new"), drain(reader));
         }
         assertEquals(3, journal.epochs().epoch());
@@ -216,14 +218,14 @@ class JournalTest {
 
     @Test
     void onlyTheFirstAppendWakesASleepingReader() {
-        try (var reader = opened(journal.reader(0))) {
+        try (var reader = opened(journal.openReader(0))) {
             var wakeUps = new AtomicInteger();
-            assertTrue(reader.sleep(wakeUps::incrementAndGet));
+            assertTrue(reader.runOnNextAppend(wakeUps::incrementAndGet));
             append("a");
             append("b");
             assertEquals(1, wakeUps.get());
 
-            assertFalse(reader.sleep(wakeUps::incrementAndGet), "it has unread frames");
+            assertFalse(reader.runOnNextAppend(wakeUps::incrementAndGet), "it has unread frames");
             assertEquals(List.of("a", "b"), drain(reader));
             append("c");
             assertEquals(1, wakeUps.get());

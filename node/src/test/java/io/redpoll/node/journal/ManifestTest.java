@@ -16,7 +16,7 @@ class ManifestTest {
                 "file \"with space.1.base.aof\" seq 1 type b\n"
                         + "file x.1.incr.aof seq 1 type h\n"
                         + "file x.2.incr.aof seq 2 type i\n");
-        assertEquals(manifest, Manifest.parse(Path.of("m"), manifest.text()));
+        assertEquals(manifest, Manifest.parse(Path.of("m"), manifest.toFileText()));
         assertThrows(JournalException.class, () -> Manifest.parse(Path.of("m"), "file ../x seq 1 type i\n"));
         assertThrows(JournalException.class, () -> Manifest.parse(Path.of("m"), "nonsense\n"));
     }
@@ -24,9 +24,9 @@ class ManifestTest {
     @Test
     void aHugeManifestIsRefusedWithoutReadingIt() throws IOException {
         var disk = new MemoryDisk();
-        var directory = AofNode.CONFIG.path();
+        var directory = AofNode.CONFIG.appendDirectoryPath();
         disk.createDirectories(directory);
-        disk.put(directory.resolve(Manifest.nameFor("x")), new byte[Manifest.BYTES_MAX + 1]);
+        disk.put(directory.resolve(Manifest.fileNameFor("x")), new byte[Manifest.FILE_BYTES_MAX + 1]);
 
         var refusal = assertThrows(JournalException.class, () -> Manifest.read(disk, directory, "x"));
 

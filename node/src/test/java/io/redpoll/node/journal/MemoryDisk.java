@@ -230,7 +230,7 @@ public final class MemoryDisk implements Disk {
 
     /// The disk claims to have 32 MiB, whatever [#room(long)] allows.
     @Override
-    public Space space(Path directory) {
+    public Space openReservedSpace(Path directory) {
         return new Space() {
             private long size;
 

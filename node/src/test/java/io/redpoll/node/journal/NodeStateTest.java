@@ -19,7 +19,7 @@ class NodeStateTest {
             device.failAt(failAt);
             long promised = 0;
             try {
-                var state = NodeState.open(AofNode.DIRECTORY, device, new Random(1));
+                var state = NodeState.readOrCreate(AofNode.DIRECTORY, device, new Random(1));
                 for (long epoch = 1; epoch < 5; epoch++) {
                     state = state.withShard("shard 1").withPromise(epoch, "s" + epoch);
                     state.save(AofNode.DIRECTORY, device);
@@ -28,24 +28,24 @@ class NodeStateTest {
             } catch (IOException e) {
                 assertEquals("Input/output error", e.getMessage());
             }
-            var state = NodeState.open(AofNode.DIRECTORY, device.crash(new Random(failAt)), new Random(2));
+            var state = NodeState.readOrCreate(AofNode.DIRECTORY, device.crash(new Random(failAt)), new Random(2));
             assertTrue(state.promisedEpoch() >= promised);
         }
     }
 
     @Test
     void aDamagedStateIsRefused() throws IOException {
-        NodeState.open(AofNode.DIRECTORY, disk, new Random(1))
+        NodeState.readOrCreate(AofNode.DIRECTORY, disk, new Random(1))
                 .withPromise(3, "x")
                 .save(AofNode.DIRECTORY, disk);
-        var path = AofNode.DIRECTORY.resolve(NodeState.FILE);
+        var path = AofNode.DIRECTORY.resolve(NodeState.FILE_NAME);
         var bytes = disk.bytes(path);
         assertArrayEquals(bytes, disk.copy().bytes(path));
         for (int bit = 0; bit < bytes.length * 8; bit++) {
             var damaged = bytes.clone();
             damaged[bit / 8] ^= (byte) (1 << bit % 8);
             disk.put(path, damaged);
-            assertThrows(JournalException.class, () -> NodeState.open(AofNode.DIRECTORY, disk, new Random(1)));
+            assertThrows(JournalException.class, () -> NodeState.readOrCreate(AofNode.DIRECTORY, disk, new Random(1)));
         }
     }
 }

@@ -34,7 +34,7 @@ class ReservingDiskTest {
 
             for (int i = 0; i < 1_000; i++) {
                 disk.room(0); // as if a snapshot had taken all that was free
-                reserving.replace(FILE, "text");
+                reserving.replaceAtomically(FILE, "text");
             }
 
             assertEquals(4, disk.size(FILE));
@@ -46,18 +46,18 @@ class ReservingDiskTest {
         var failures = new AtomicInteger(3);
         var busy = new ForwardingDisk(disk) {
             @Override
-            public void replace(Path path, String text) throws IOException {
+            public void replaceAtomically(Path path, String text) throws IOException {
                 if (failures.getAndDecrement() > 0) {
                     throw new FileSystemException(path.toString(), null, "Too many open files");
                 }
-                super.replace(path, text);
+                super.replaceAtomically(path, text);
             }
         };
         try (var journal = new Journal(config);
                 var reserve = new DiskReserve(busy, journal.file())) {
             disk.createDirectories(FILE.getRoot());
 
-            new ReservingDisk(busy, reserve).replace(FILE, "text");
+            new ReservingDisk(busy, reserve).replaceAtomically(FILE, "text");
 
             assertTrue(disk.exists(FILE));
         }
@@ -68,7 +68,7 @@ class ReservingDiskTest {
     void writesStayRefusedWhileThereIsNoInode() throws Exception {
         var withoutInodes = new ForwardingDisk(disk) {
             @Override
-            public void replace(Path path, String text) throws IOException {
+            public void replaceAtomically(Path path, String text) throws IOException {
                 throw new FileSystemException(path.toString(), null, "No space left on device");
             }
         };
@@ -82,9 +82,9 @@ class ReservingDiskTest {
             var reserving = new ReservingDisk(withoutInodes, reserve);
 
             long beganNs = System.nanoTime();
-            assertThrows(DiskFullException.class, () -> reserving.replace(FILE, "text"));
+            assertThrows(DiskFullException.class, () -> reserving.replaceAtomically(FILE, "text"));
             reserve.configure(appending); // completes the reserve
-            assertTrue(changes.getLast() || System.nanoTime() - beganNs >= DiskReserve.NO_INODES_NS);
+            assertTrue(changes.getLast() || System.nanoTime() - beganNs >= DiskReserve.NO_INODES_BACKOFF_NS);
             Await.until("writes are accepted again", () -> !changes.getLast());
         }
     }

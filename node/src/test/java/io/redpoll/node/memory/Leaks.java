@@ -13,9 +13,9 @@ public final class Leaks {
     /// Runs the body and fails if the used memory of the slab is not the same as before. Caches may be left open, but
     /// threads of the body must have ended.
     public static void none(Slab slab, Body body) throws Exception {
-        long before = slab.usedExactly();
+        long before = slab.exactUsedBytes();
         body.run();
-        long after = slab.usedExactly();
+        long after = slab.exactUsedBytes();
         if (after != before) {
             throw new AssertionError("leaked " + (after - before) + " bytes");
         }

@@ -97,7 +97,7 @@ public final class LiveBlocks implements MemoryChecker {
     }
 
     @Override
-    public void allocated(long address, long length) {
+    public void onAllocated(long address, long length) {
         long granule = address >>> GRANULE_SHIFT;
         long end = (address + length - 1) >>> GRANULE_SHIFT;
         BITS.getAndBitwiseOr(regionOrNew(granule), WORDS + word(granule), 1L << granule);
@@ -117,7 +117,7 @@ public final class LiveBlocks implements MemoryChecker {
     }
 
     @Override
-    public void freed(long address, long length) {
+    public void onFreed(long address, long length) {
         long granule = address >>> GRANULE_SHIFT;
         long end = (address + length - 1) >>> GRANULE_SHIFT;
         var begins = regionOrNew(granule);

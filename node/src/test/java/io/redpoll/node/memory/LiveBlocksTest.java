@@ -19,9 +19,9 @@ class LiveBlocksTest {
     }
 
     @Test
-    void onlyTheInsideOfOneBlockIsLive() {
-        blocks.allocated(BASE, 24);
-        blocks.allocated(BASE + 24, 40);
+    void onlyRangesWithinOneBlockAreLive() {
+        blocks.onAllocated(BASE, 24);
+        blocks.onAllocated(BASE + 24, 40);
         blocks.requireLive(BASE, 24);
         blocks.requireLive(BASE + 23, 1);
         blocks.requireLive(BASE + 24, 40);
@@ -31,19 +31,19 @@ class LiveBlocksTest {
         refuses(BASE + 64, 1);
         refuses(0, 1);
         refuses(BASE, -1);
-        blocks.freed(BASE, 24);
+        blocks.onFreed(BASE, 24);
         refuses(BASE, 1);
         blocks.requireLive(BASE + 24, 8);
         blocks.requireLive(BASE + (1L << 30), 1 << 20); // this memory was never reported
     }
 
     @Test
-    void aBlockIsFreedOnceAndWhole() {
-        blocks.allocated(BASE, 64);
-        assertThrows(AssertionError.class, () -> blocks.freed(BASE + 8, 56));
-        assertThrows(AssertionError.class, () -> blocks.freed(BASE, 56));
-        assertThrows(AssertionError.class, () -> blocks.freed(BASE, 128));
-        assertThrows(AssertionError.class, () -> blocks.allocated(BASE + 56, 16));
+    void partialFreeAndOverlappingAllocationAreRejected() {
+        blocks.onAllocated(BASE, 64);
+        assertThrows(AssertionError.class, () -> blocks.onFreed(BASE + 8, 56));
+        assertThrows(AssertionError.class, () -> blocks.onFreed(BASE, 56));
+        assertThrows(AssertionError.class, () -> blocks.onFreed(BASE, 128));
+        assertThrows(AssertionError.class, () -> blocks.onAllocated(BASE + 56, 16));
     }
 
     /// Compares the result with a map of the owner of each byte, around the border of two regions.
@@ -56,15 +56,15 @@ class LiveBlocksTest {
         for (int block = 0; at < border + 6000; block++) {
             int length = 8 * (1 + random.nextInt(1 << random.nextInt(9)));
             if (random.nextInt(4) > 0) {
-                blocks.allocated(at, length);
+                blocks.onAllocated(at, length);
                 for (int i = 0; i < length; i++) {
                     owners.put(at + i, block);
                 }
             }
             at += length;
         }
-        blocks.allocated(border - 10_000, 8); // so that both regions are known
-        blocks.allocated(border + 10_000, 8);
+        blocks.onAllocated(border - 10_000, 8); // so that both regions are known
+        blocks.onAllocated(border + 10_000, 8);
         for (int i = 0; i < 20_000; i++) {
             long from = border - 6000 + random.nextInt(11_000);
             int length = 1 + random.nextInt(1 << random.nextInt(10));

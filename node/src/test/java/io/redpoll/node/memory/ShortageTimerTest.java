@@ -20,11 +20,11 @@ class ShortageTimerTest {
     void twoBurstsWithAPauseBetweenThemAreTwoShortages() {
         timer.update(true, 5_000);
 
-        assertEquals(0, timer.update(true, 5_000 + ShortageTimer.GAP_MS_MAX));
+        assertEquals(0, timer.update(true, 5_000 + ShortageTimer.UPDATE_GAP_MS_MAX));
     }
 
     @Test
-    void clockThatIsSetBackMakesNoShortageNegative() {
+    void durationIsNotNegativeIfTheClockIsSetBack() {
         timer.update(true, 5_000);
 
         assertEquals(0, timer.update(true, 4_990));

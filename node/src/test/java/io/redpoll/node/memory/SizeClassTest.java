@@ -7,9 +7,9 @@ import org.junit.jupiter.api.Test;
 
 class SizeClassTest {
     @Test
-    void roundsUpByLessThanEightBytesAndThenByAnEighth() {
+    void roundingWastesAtMostEightBytesOrAnEighth() {
         for (long bytes = 1; bytes < 1 << 20; bytes++) {
-            long rounded = SizeClass.round(bytes);
+            long rounded = SizeClass.roundUp(bytes);
             assertTrue(rounded >= bytes);
             assertTrue(rounded - bytes < Math.max(8, bytes / 8 + 1), () -> rounded + " from less");
         }
@@ -17,8 +17,8 @@ class SizeClassTest {
 
     @Test
     void sizeOfEachClassMapsToThatClass() {
-        for (int sizeClass = 0; sizeClass < SizeClass.ALL_CLASSES; sizeClass++) {
-            assertEquals(sizeClass, SizeClass.of(SizeClass.bytes(sizeClass)));
+        for (int sizeClass = 0; sizeClass < SizeClass.CLASS_COUNT; sizeClass++) {
+            assertEquals(sizeClass, SizeClass.of(SizeClass.blockBytes(sizeClass)));
         }
     }
 }

@@ -41,7 +41,7 @@ class SlabTest {
     void blocksDoNotOverlap() throws Exception {
         var random = new SplittableRandom(Seed.get());
         Leaks.none(slab, () -> {
-            var cache = slab.cache();
+            var cache = slab.openCache();
             var blocks = new ArrayList<Block>();
             for (int i = 0; i < 40_000; i++) {
                 if (blocks.isEmpty() || random.nextInt(5) < 3) {
@@ -61,9 +61,9 @@ class SlabTest {
 
     @Test
     void blocksOfWholeCacheLinesAreAligned() {
-        var cache = slab.cache();
+        var cache = slab.openCache();
         for (long bytes = 64; bytes <= 9216; bytes += 64) {
-            if (SizeClass.round(bytes) == bytes) {
+            if (SizeClass.roundUp(bytes) == bytes) {
                 for (int i = 0; i < 10; i++) {
                     assertEquals(0, cache.allocate(bytes) % 64);
                 }
@@ -74,7 +74,7 @@ class SlabTest {
     @Test
     @Rotates
     void freedSpansServeOtherSizes() {
-        var cache = slab.cache();
+        var cache = slab.openCache();
         long reserved = 0;
         for (int bytes = 24; bytes <= 120; bytes += 8) {
             var blocks = new long[400_000];
@@ -84,30 +84,30 @@ class SlabTest {
             for (long block : blocks) {
                 cache.free(block, bytes);
             }
-            reserved = Math.max(reserved, slab.reserved());
+            reserved = Math.max(reserved, slab.reservedBytes());
         }
         assertTrue(reserved < 400_000L * 120 * 5 / 4, "reserved " + reserved);
     }
 
     @Test
     void emptyRegionsGoBackToTheSystem() {
-        var cache = slab.cache();
+        var cache = slab.openCache();
         var blocks = new long[2_000_000];
         for (int i = 0; i < blocks.length; i++) {
             blocks[i] = cache.allocate(40);
         }
-        assertTrue(slab.reserved() >= 80_000_000);
+        assertTrue(slab.reservedBytes() >= 80_000_000);
         for (long block : blocks) {
             cache.free(block, 40);
         }
         cache.close();
-        assertEquals(0, slab.used());
-        assertTrue(slab.reserved() <= 20_000_000, "reserved " + slab.reserved());
+        assertEquals(0, slab.usedBytes());
+        assertTrue(slab.reservedBytes() <= 20_000_000, "reserved " + slab.reservedBytes());
     }
 
     @Test
     void freeSpansGoBackToTheSystemWhileABlockKeepsTheirRegion() {
-        var cache = slab.cache();
+        var cache = slab.openCache();
         var blocks = new ArrayList<Block>();
         for (int i = 0; i < 1_000; i++) {
             blocks.add(Block.of(cache, 1 << 10, 7));
@@ -120,7 +120,7 @@ class SlabTest {
         long filled = blocks.stream()
                 .filter(block -> Memory.getLongUnchecked(block.address() + Long.BYTES) != 0)
                 .count();
-        assertTrue(filled << 10 <= 2 * Spans.SMALL_BYTES, filled + " freed blocks still have their pages");
+        assertTrue(filled << 10 <= 2 * Spans.SMALL_SPAN_BYTES, filled + " freed blocks still have their pages");
         kept.free(cache);
         Block.of(cache, 2 << 10, 9).free(cache);
         cache.close();
@@ -129,7 +129,7 @@ class SlabTest {
     @Test
     void freeLargeBlocksGoBackToTheSystemWhileOthersKeepTheirSpan() {
         int bytes = 18 << 10;
-        var cache = slab.cache();
+        var cache = slab.openCache();
         var kept = new ArrayList<Block>();
         var freed = new ArrayList<Block>();
         for (int i = 0; i < 50; i++) {
@@ -142,18 +142,18 @@ class SlabTest {
         slab.discardFreePages();
         freed.forEach(block -> assertEquals(0, Memory.getLongUnchecked(block.address() + bytes / 2)));
         freed.forEach(_ -> kept.add(Block.of(cache, bytes, 9)));
-        assertEquals(Spans.LARGE_BYTES, slab.reserved(), "the freed blocks are used again");
+        assertEquals(Spans.LARGE_SPAN_BYTES, slab.reservedBytes(), "the freed blocks are used again");
         kept.forEach(block -> block.free(cache));
         cache.close();
     }
 
     @Test
     void largePiecesAreCountedAndReused() {
-        var cache = slab.cache();
+        var cache = slab.openCache();
         long first = cache.allocate(1_000_000);
-        assertEquals(SizeClass.round(1_000_000), slab.usedExactly());
+        assertEquals(SizeClass.roundUp(1_000_000), slab.exactUsedBytes());
         cache.free(first, 1_000_000);
-        assertEquals(0, slab.reserved());
+        assertEquals(0, slab.reservedBytes());
         assertEquals(first, cache.allocate(990_000));
     }
 
@@ -164,40 +164,40 @@ class SlabTest {
         var small = new Slab(4 * inUseMax);
         var random = new SplittableRandom(Seed.get());
         Leaks.none(small, () -> {
-            var cache = small.cache();
+            var cache = small.openCache();
             var blocks = new ArrayList<long[]>();
             long taken = 0;
             for (int round = 0; round < 25; round++) {
                 long longest = (256 << 10) + random.nextLong(inUseMax / 4);
                 for (int i = 0; i < 200; i++) {
                     long bytes = SizeClass.BLOCK_BYTES_MAX + 1 + random.nextLong(longest);
-                    while (taken + SizeClass.round(bytes) > inUseMax) {
+                    while (taken + SizeClass.roundUp(bytes) > inUseMax) {
                         var freed = blocks.remove(random.nextInt(blocks.size()));
                         assertEquals(freed[0] ^ freed[1], Memory.getLong(freed[0]));
                         assertEquals(freed[0], Memory.getLong(freed[0] + freed[1] - 8));
                         cache.free(freed[0], freed[1]);
-                        taken -= SizeClass.round(freed[1]);
+                        taken -= SizeClass.roundUp(freed[1]);
                     }
                     long address = cache.allocate(bytes);
                     Memory.putLong(address, address ^ bytes);
                     Memory.putLong(address + bytes - 8, address);
                     blocks.add(new long[] {address, bytes});
-                    taken += SizeClass.round(bytes);
-                    assertEquals(taken, small.reserved());
+                    taken += SizeClass.roundUp(bytes);
+                    assertEquals(taken, small.reservedBytes());
                 }
             }
             blocks.forEach(block -> cache.free(block[0], block[1]));
         });
-        assertEquals(0, small.reserved());
+        assertEquals(0, small.reservedBytes());
     }
 
     /// With best fit, each round would leave a hole that is just too small for the large pieces.
     @Test
-    void smallPiecesDoNotStrandTheAddressesBetweenThem() {
+    void addressesBetweenSmallPiecesAreReused() {
         long small = SizeClass.BLOCK_BYTES_MAX + 1;
         long large = 48 << 20;
         long larger = 64 << 20;
-        var cache = new Slab().cache();
+        var cache = new Slab().openCache();
         long top = cache.allocate(large);
         long second = cache.allocate(large);
         long guard = cache.allocate(large);
@@ -219,14 +219,14 @@ class SlabTest {
     }
 
     @Test
-    void anyCacheFreesWhatAnotherAllocated() throws Exception {
+    void cacheCanFreeBlocksOfAnotherCache() throws Exception {
         var handed = new ConcurrentLinkedQueue<Block>();
         Leaks.none(slab, () -> {
             var threads = new ArrayList<Thread>();
             for (int t = 0; t < 3; t++) {
                 int seed = t;
                 threads.add(Thread.ofPlatform().start(() -> {
-                    var cache = slab.cache();
+                    var cache = slab.openCache();
                     var random = new SplittableRandom(Seed.of(seed));
                     for (int i = 0; i < 20_000; i++) {
                         handed.add(Block.of(cache, 1 + random.nextInt(300), i));
@@ -243,14 +243,14 @@ class SlabTest {
             for (var thread : threads) {
                 thread.join();
             }
-            var cache = slab.cache();
+            var cache = slab.openCache();
             handed.forEach(block -> block.free(cache));
         });
     }
 
     @Test
     void containsOnlyItsOwnAddresses() {
-        var cache = slab.cache();
+        var cache = slab.openCache();
         long small = cache.allocate(8);
         long large = cache.allocate(10_000_000);
         assertTrue(slab.contains(small));
@@ -264,14 +264,14 @@ class SlabTest {
     @Test
     void largePieceIsNeverCountedAsWaste() {
         var changes = CompletableFuture.runAsync(() -> {
-            var cache = slab.cache();
+            var cache = slab.openCache();
             for (int i = 0; i < 10_000; i++) {
                 cache.free(cache.allocate(1 << 20), 1 << 20);
             }
         });
 
         while (!changes.isDone()) {
-            assertEquals(0, slab.wasted());
+            assertEquals(0, slab.wastedBytes());
         }
         changes.join();
     }

@@ -14,7 +14,7 @@ class CommandLogTest {
 
     /// `slowlog-max-len` has no upper limit, as in Redis.
     @Test
-    void memoryIsLimitedAtAnyLength() {
+    void memoryIsLimitedEvenWithoutAnEntryLimit() {
         for (int i = 0; i < 10_000; i++) {
             log.add(0, 0, Collections.nCopies(ARGUMENTS, new byte[ARGUMENT_BYTES]), "client", "", Long.MAX_VALUE);
         }

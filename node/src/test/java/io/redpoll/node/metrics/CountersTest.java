@@ -26,7 +26,7 @@ class CountersTest {
         assertEquals(1, errorsOf("E127"));
         assertEquals(0, errorsOf("E128"));
         assertEquals(1000 - 127, errorsOf("ERRORSTATS_OVERFLOW"));
-        assertEquals(1001, counters.errors());
+        assertEquals(1001, counters.totalErrorCount());
     }
 
     @Test
@@ -46,13 +46,13 @@ class CountersTest {
     @Test
     void threadsShareMostHistogramsAndLoseNoCall() {
         int commands = 100;
-        var loops = List.of(counters.forLoop(), counters.forLoop());
+        var loops = List.of(counters.newLoopCounters(), counters.newLoopCounters());
         for (var loop : loops) {
-            loop.ofCommands.size(commands);
+            loop.commandCounters.resize(commands);
             for (int call = 0; call < 5_000 * commands; call++) {
-                loop.ofCommands.ran(call % commands, 1_000, true);
+                loop.commandCounters.recordCall(call % commands, 1_000, true);
             }
-            assertNull(loop.ofCommands.latency(commands - 1));
+            assertNull(loop.commandCounters.histogramOf(commands - 1));
         }
 
         assertEquals(10_000, trackedCalls(0));
@@ -63,7 +63,7 @@ class CountersTest {
 
     private long trackedCalls(int command) {
         var sum = new LatencyHistogram();
-        counters.addLatency(command, sum);
-        return sum.total();
+        counters.collectLatencies(command, sum);
+        return sum.totalCount();
     }
 }

@@ -32,15 +32,17 @@ class HotKeysTest {
     void fewKeysAreCountedExactly() {
         var search = new HotKeys(BY_BOTH, 5);
         for (int i = 1; i <= 5; i++) {
-            search.ran(1000L * i, 60 - i);
-            search.ran(1000L * i, 60 - i, List.of(key(i))::get, 1);
+            search.recordCommand(1000L * i, 60 - i);
+            search.recordKeyCommand(1000L * i, 60 - i, List.of(key(i))::get, 1);
         }
-        var found = search.found();
+        var found = search.results();
         assertEquals(
-                List.of("key:5 5000", "key:4 4000", "key:3 3000", "key:2 2000", "key:1 1000"), ranked(found.byTime()));
-        assertEquals(List.of("key:1 59", "key:2 58", "key:3 57", "key:4 56", "key:5 55"), ranked(found.byBytes()));
-        assertEquals(new Cost(15_000, 285), found.ofAll());
-        assertEquals(new Cost(15_000, 285), found.ofSampled());
+                List.of("key:5 5000", "key:4 4000", "key:3 3000", "key:2 2000", "key:1 1000"),
+                ranked(found.topKeysByTime()));
+        assertEquals(
+                List.of("key:1 59", "key:2 58", "key:3 57", "key:4 56", "key:5 55"), ranked(found.topKeysByBytes()));
+        assertEquals(new Cost(15_000, 285), found.totalCost());
+        assertEquals(new Cost(15_000, 285), found.sampledCost());
         assertEquals(5, found.startedMs());
     }
 
@@ -55,12 +57,13 @@ class HotKeysTest {
         var block = Slice.of("c".repeat(2000));
         for (int i = 0; i < 1_000_000; i++) {
             // Represents one of a million keys, which are distinguished only by their hashes.
-            search.ran(100, 100, List.of(cold[0].point(block.address(), 1 + i % 2000, random.nextLong(), 0))::get, 1);
+            search.recordKeyCommand(
+                    100, 100, List.of(cold[0].point(block.address(), 1 + i % 2000, random.nextLong(), 0))::get, 1);
             if (i % 100 == 0) {
-                search.ran(100, 100, List.of(hot.get(i / 100 % 10))::get, 1);
+                search.recordKeyCommand(100, 100, List.of(hot.get(i / 100 % 10))::get, 1);
             }
         }
-        var found = ranked(search.found().byTime()).stream().sorted().toList();
+        var found = ranked(search.results().topKeysByTime()).stream().sorted().toList();
         for (int i = 0; i < 10; i++) {
             var entry = found.get(i).split(" ", -1);
             assertEquals("hot:" + i, entry[0]);
@@ -72,9 +75,9 @@ class HotKeysTest {
     @Test
     void keysShareTheCostOfTheirCommand() {
         var search = new HotKeys(BY_BOTH, 0);
-        search.ran(900, 300, List.of(key(1), key(2), key(1), key(9))::get, 3);
-        assertEquals(List.of("key:1 600", "key:2 300"), ranked(search.found().byTime()));
-        assertEquals(List.of("key:1 200", "key:2 100"), ranked(search.found().byBytes()));
+        search.recordKeyCommand(900, 300, List.of(key(1), key(2), key(1), key(9))::get, 3);
+        assertEquals(List.of("key:1 600", "key:2 300"), ranked(search.results().topKeysByTime()));
+        assertEquals(List.of("key:1 200", "key:2 100"), ranked(search.results().topKeysByBytes()));
     }
 
     @Test
@@ -83,25 +86,25 @@ class HotKeysTest {
         slots.set(key(1).slot());
         var search = new HotKeys(new Search(true, false, 10, 0, 1, slots), 0);
         for (int i = 1; i <= 3; i++) {
-            search.ran(100, 10, List.of(key(i))::get, 1);
+            search.recordKeyCommand(100, 10, List.of(key(i))::get, 1);
         }
-        assertEquals(List.of("key:1 100"), ranked(search.found().byTime()));
-        assertEquals(List.of(), search.found().byBytes());
-        assertEquals(new Cost(100, 10), search.found().ofSelected());
+        assertEquals(List.of("key:1 100"), ranked(search.results().topKeysByTime()));
+        assertEquals(List.of(), search.results().topKeysByBytes());
+        assertEquals(new Cost(100, 10), search.results().selectedSlotsCost());
     }
 
     @Test
     void commandsAreSampledAtTheGivenRatio() {
         var search = new HotKeys(new Search(true, false, 10, 0, 10, null), 0);
         for (int i = 0; i < 10_000; i++) {
-            search.ran(1, 0, List.of(key(1))::get, 1);
+            search.recordKeyCommand(1, 0, List.of(key(1))::get, 1);
         }
-        var found = search.found();
-        assertEquals(10_000, found.ofSelected().ns());
+        var found = search.results();
+        assertEquals(10_000, found.selectedSlotsCost().ns());
         assertTrue(
-                found.ofSampled().ns() > 700 && found.ofSampled().ns() < 1300,
-                found.ofSampled().toString());
-        assertEquals(List.of("key:1 " + found.ofSampled().ns()), ranked(found.byTime()));
+                found.sampledCost().ns() > 700 && found.sampledCost().ns() < 1300,
+                found.sampledCost().toString());
+        assertEquals(List.of("key:1 " + found.sampledCost().ns()), ranked(found.topKeysByTime()));
     }
 
     @Test
@@ -110,9 +113,9 @@ class HotKeysTest {
         long now = System.nanoTime();
         assertTrue(search.isRunning(now));
         assertFalse(search.isRunning(now + TimeUnit.SECONDS.toNanos(2)));
-        search.ran(1, 1, List.of(key(1))::get, 1);
-        assertTrue(search.found().isOver());
-        assertEquals(2000, search.found().tookMs());
-        assertEquals(List.of(), search.found().byTime());
+        search.recordKeyCommand(1, 1, List.of(key(1))::get, 1);
+        assertTrue(search.results().isOver());
+        assertEquals(2000, search.results().tookMs());
+        assertEquals(List.of(), search.results().topKeysByTime());
     }
 }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class InfoLinesTest {
     @Test
-    void valueCannotAddALine() {
+    void valueCannotInjectALine() {
         var lines = new ArrayList<String>();
 
         new InfoLines(lines::add).line("master0", "name=a\r\nprocess_id:1");

@@ -28,13 +28,13 @@ class LatencyHistogramTest {
         var histogram = new LatencyHistogram();
         histogram.add(0, 1);
         histogram.add(Long.MAX_VALUE, 1);
-        assertEquals(2, histogram.total());
+        assertEquals(2, histogram.totalCount());
         assertEquals(1, histogram.percentileNs(0));
         assertTrue(histogram.percentileNs(100) >= LatencyHistogram.NS_MAX);
     }
 
     @Test
-    void powersOfTwoCountUpwards() {
+    void powerOfTwoCountsAreCumulative() {
         var histogram = new LatencyHistogram();
         histogram.add(500, 3);
         histogram.add(30_000, 2);
@@ -70,7 +70,7 @@ class LatencyHistogramTest {
     void histogramsOfAThreadTakeLittleHeap() {
         long bytes = Allocations.bytesOf(() -> {
             for (int i = 0; i < 400; i++) {
-                Objects.requireNonNull(LatencyHistogram.offHeap()).add(1000, 1);
+                Objects.requireNonNull(LatencyHistogram.tryAllocateOffHeap()).add(1000, 1);
             }
         });
         assertTrue(bytes < 1 << 20, bytes + " bytes");

@@ -12,7 +12,7 @@ class RateTest {
 
     private void sample(long count) {
         nowNs += SAMPLE_NS;
-        rate.sample(nowNs, count);
+        rate.addSample(nowNs, count);
     }
 
     @Test

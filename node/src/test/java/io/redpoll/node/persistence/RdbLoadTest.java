@@ -55,7 +55,7 @@ class RdbLoadTest {
 
     private static final Logger LOG = Logger.getLogger(RdbLoad.class.getName());
 
-    private final long before = SLAB.usedExactly();
+    private final long before = SLAB.exactUsedBytes();
     private final Keyspace keyspace = newKeyspace();
 
     private static Keyspace newKeyspace() {
@@ -76,7 +76,7 @@ class RdbLoadTest {
     @AfterEach
     void nothingLeaks() {
         keyspace.close();
-        assertEquals(before, SLAB.usedExactly(), "leaked");
+        assertEquals(before, SLAB.exactUsedBytes(), "leaked");
     }
 
     @Test
@@ -111,10 +111,10 @@ class RdbLoadTest {
     void hugeKeyCountAllocatesNoMemory() throws IOException {
         // database 0 claims to have 2^56 keys, and has one
         var file = bytes("REDIS0010", 0xfe, 0, 0xfb, 0x81, "\1\0\0\0\0\0\0\0", 0, 0, 1, "k", 1, "v", 0xff);
-        long before = SLAB.usedExactly();
+        long before = SLAB.exactUsedBytes();
         load(file, false, keyspace);
         assertEquals(1, keyspace.size(0));
-        assertTrue(SLAB.usedExactly() - before < 1024, "bytes: " + (SLAB.usedExactly() - before));
+        assertTrue(SLAB.exactUsedBytes() - before < 1024, "bytes: " + (SLAB.exactUsedBytes() - before));
     }
 
     @Test
@@ -123,9 +123,9 @@ class RdbLoadTest {
         var string = bytes("REDIS0010", 0, 1, "k", 0xc3, 3, 0x80, 0x0f, 0, 0, 0, 1, "ab", 0xff);
         var list = bytes("REDIS0010", 1, 1, "k", 0x80, 0x0f, 0, 0, 0, 1, "a", 0xff);
         for (var file : List.of(string, list)) {
-            long before = SLAB.usedExactly();
+            long before = SLAB.exactUsedBytes();
             assertThrows(IOException.class, () -> load(file, false));
-            assertEquals(before, SLAB.usedExactly());
+            assertEquals(before, SLAB.exactUsedBytes());
         }
     }
 
@@ -236,7 +236,7 @@ class RdbLoadTest {
         load(file.toByteArray(), true, keyspace);
 
         assertEquals(10_001, keyspace.size(0));
-        assertTrue(SLAB.usedExactly() - before < 12 << 20, SLAB.usedExactly() - before + " bytes");
+        assertTrue(SLAB.exactUsedBytes() - before < 12 << 20, SLAB.exactUsedBytes() - before + " bytes");
     }
 
     private static byte[] bytes(Object... parts) {

@@ -152,7 +152,7 @@ class RewriterTest {
         }
         try (var restarted = recovery()) {
             assertEquals(
-                    cut, Objects.requireNonNull(restarted.start((_, _) -> {})).end());
+                    cut, Objects.requireNonNull(restarted.start((_, _) -> {})).endPosition());
         }
     }
 
@@ -359,7 +359,7 @@ class RewriterTest {
     }
 
     private long increments() {
-        return disk.list(config().path()).stream()
+        return disk.list(config().appendDirectoryPath()).stream()
                 .filter(name -> name.contains(".incr.") && !name.startsWith("temp-"))
                 .count();
     }

@@ -44,7 +44,7 @@ class TrackingTableTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void tableBehavesLikeAMapAndLeaksNothing(long round) {
-        long before = SLAB.usedExactly();
+        long before = SLAB.exactUsedBytes();
         var random = new SplittableRandom(Seed.of(round));
         for (long id = 0; id < 20; id++) {
             connected.add(id);
@@ -75,27 +75,27 @@ class TrackingTableTest {
         assertEquals(0, table.keys());
         assertEquals(0, table.items());
         assertFalse(table.removeAny(ids));
-        assertEquals(before, SLAB.usedExactly());
+        assertEquals(before, SLAB.exactUsedBytes());
     }
 
     /// A client may ask for many long names of keys that do not exist.
     @Test
     void longKeyIsStoredAsItsHash() {
-        long before = SLAB.usedExactly();
+        long before = SLAB.exactUsedBytes();
         connected.add(1L);
         table.add(slice("x".repeat(1 << 20)), 1);
         table.add(slice("y".repeat(1 << 20)), 1);
-        assertTrue(SLAB.usedExactly() - before < 1000);
+        assertTrue(SLAB.exactUsedBytes() - before < 1000);
         assertTrue(table.remove(slice("x".repeat(1 << 20)), ids));
         assertTrue(table.removeAny(ids));
         assertEquals(Set.of(1L), taken());
         assertNull(ids.key);
-        assertEquals(before, SLAB.usedExactly());
+        assertEquals(before, SLAB.exactUsedBytes());
     }
 
     @Test
     void entriesOfDisconnectedClientsAreReused() {
-        long before = SLAB.usedExactly();
+        long before = SLAB.exactUsedBytes();
         for (long id = 0; id < 100_000; id++) {
             connected.clear();
             connected.add(id);
@@ -104,7 +104,7 @@ class TrackingTableTest {
         assertTrue(table.items() <= 2, () -> table.items() + " items");
         assertTrue(table.remove(slice("k"), ids));
         assertTrue(taken().contains(99_999L));
-        assertEquals(before, SLAB.usedExactly());
+        assertEquals(before, SLAB.exactUsedBytes());
     }
 
     @Test
@@ -128,14 +128,14 @@ class TrackingTableTest {
                 .toList();
         keys.forEach(key -> sparse.add(key, 7));
         IntStream.range(0, keys.size()).filter(i -> i % 100 != 0).forEach(i -> sparse.remove(keys.get(i), ids));
-        long reservedBytes = slab.reserved();
+        long reservedBytes = slab.reservedBytes();
 
-        var evacuation = Objects.requireNonNull(slab.evacuate(0.5, Long.MAX_VALUE));
+        var evacuation = Objects.requireNonNull(slab.beginEvacuation(0.5, Long.MAX_VALUE));
         sparse.defragment(evacuation);
 
-        assertEquals(evacuation.regions(), evacuation.end());
+        assertEquals(evacuation.regionCount(), evacuation.end());
         slab.discardEmptyRegions();
-        assertTrue(slab.reserved() < reservedBytes);
+        assertTrue(slab.reservedBytes() < reservedBytes);
         for (int i = 0; i < keys.size(); i += 100) {
             assertTrue(sparse.remove(keys.get(i), ids));
             assertEquals(Set.of(7L), taken());

@@ -37,7 +37,7 @@ class LzfTest {
                 int length = lzf.compress(from.address(), bytes.length, packed.address(), bytes.length - 4);
                 if (length > 0) {
                     shorter++;
-                    assertTrue(Lzf.expand(packed.address(), length, again.address(), bytes.length));
+                    assertTrue(Lzf.decompress(packed.address(), length, again.address(), bytes.length));
                     assertArrayEquals(bytes, again.asSlice(0, bytes.length).toArray(ValueLayout.JAVA_BYTE));
                 }
             }
@@ -80,7 +80,7 @@ class LzfTest {
                 for (int i = 0; i < length; i++) {
                     packed.set(ValueLayout.JAVA_BYTE, i, (byte) random.nextInt(256));
                 }
-                boolean expanded = Lzf.expand(packed.address(), length, to.address(), 100);
+                boolean expanded = Lzf.decompress(packed.address(), length, to.address(), 100);
                 assertEquals(GUARD, to.get(ValueLayout.JAVA_BYTE, 100));
                 assertFalse(expanded && length < 3, "100 bytes from " + length);
             }

@@ -14,7 +14,7 @@ class PendingTableTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 15, 16, 17, 32, 10_000})
-    void eachEntryIsTakenOnce(int count) throws RdbException {
+    void eachEntryIsAssignedOnlyOnce(int count) throws RdbException {
         try (var arena = Arena.ofConfined()) {
             var memory = arena.allocate(5 + 29L * count);
             var file = memory.asByteBuffer().put(LENGTH_OF_32_BITS).putInt(count);
@@ -26,15 +26,15 @@ class PendingTableTest {
                     var table = new PendingTable(reader)) {
                 assertTrue(table.readList());
                 for (int i = count; i > 0; i--) {
-                    assertFalse(table.isAllTaken());
-                    assertFalse(table.take(new StreamId(2L * i + 1, 0)));
-                    assertTrue(table.take(new StreamId(2L * i, 0)));
+                    assertFalse(table.isAllAssigned());
+                    assertFalse(table.assignEntry(new StreamId(2L * i + 1, 0)));
+                    assertTrue(table.assignEntry(new StreamId(2L * i, 0)));
                     assertEquals(3L * i, table.deliveredMs());
                     assertEquals(i, table.deliveries());
-                    assertFalse(table.take(new StreamId(2L * i, 0)));
+                    assertFalse(table.assignEntry(new StreamId(2L * i, 0)));
                 }
-                assertFalse(table.take(new StreamId(1, 0)));
-                assertTrue(table.isAllTaken());
+                assertFalse(table.assignEntry(new StreamId(1, 0)));
+                assertTrue(table.isAllAssigned());
                 assertTrue(reader.isAtEnd());
             }
         }

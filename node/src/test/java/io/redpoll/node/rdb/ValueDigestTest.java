@@ -23,25 +23,25 @@ class ValueDigestTest {
     }
 
     @Test
-    void consumerCountsOnlyWithPendingEntries() {
+    void consumerAffectsTheDigestOnlyIfItHasPendingEntries() {
         assertEquals(ofGroup("owner"), ofGroup("owner", "idle"));
         assertNotEquals(ofGroup("owner"), ofGroup("other"));
     }
 
     private static long ofString(String value) {
         var digest = new ValueDigest();
-        digest.string(Slice.of(value.getBytes(StandardCharsets.US_ASCII)));
+        digest.onString(Slice.of(value.getBytes(StandardCharsets.US_ASCII)));
         return digest.value();
     }
 
     private static long ofGroup(String owner, String... idleConsumers) {
         var digest = new ValueDigest();
         var id = new StreamId(1, 0);
-        digest.group(Slice.of("group"), id, 1);
-        digest.consumer(Slice.of(owner), 0, 0);
-        digest.pending(id, 0, 1);
+        digest.onConsumerGroup(Slice.of("group"), id, 1);
+        digest.onConsumer(Slice.of(owner), 0, 0);
+        digest.onPendingEntry(id, 0, 1);
         for (var name : idleConsumers) {
-            digest.consumer(Slice.of(name), 0, 0);
+            digest.onConsumer(Slice.of(name), 0, 0);
         }
         return digest.value();
     }

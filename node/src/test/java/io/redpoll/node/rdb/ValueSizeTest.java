@@ -26,15 +26,15 @@ class ValueSizeTest {
     void stringsOfOneCommandCountTogether() {
         var longest = new Slice().point(0, Slice.VALUE_BYTES_MAX);
         List<Consumer<ValueSize>> elements = List.of(
-                size -> size.field(longest, longest, Strings.NO_EXPIRY),
-                size -> size.entry(StreamId.MAX, _ -> longest, 1),
+                size -> size.onField(longest, longest, Strings.NO_EXPIRY),
+                size -> size.onStreamEntry(StreamId.MAX, _ -> longest, 1),
                 size -> {
-                    size.group(longest, StreamId.MIN, 0);
-                    size.consumer(longest, 0, 0);
+                    size.onConsumerGroup(longest, StreamId.MIN, 0);
+                    size.onConsumer(longest, 0, 0);
                 },
                 size -> {
-                    size.producer(longest);
-                    size.producerId(longest, StreamId.MAX);
+                    size.onProducer(longest);
+                    size.onProducerId(longest, StreamId.MAX);
                 });
 
         for (var element : elements) {
@@ -59,11 +59,13 @@ class ValueSizeTest {
             Memory.copy(payload, 0, address, payload.length);
             var size = new ValueSize(EncodingConfig.DEFAULT);
             try (var reader = new RdbReader(address, payload.length - RdbFile.PAYLOAD_FOOTER_BYTES)) {
-                assertTrue(reader.value(size));
+                assertTrue(reader.readValue(size));
             }
 
             long used = Long.parseLong(client.ask("MEMORY USAGE k SAMPLES 0").substring(1));
-            assertTrue(used <= size.bytes() + FIXED_BYTES, used + " bytes for an estimate of " + size.bytes());
+            assertTrue(
+                    used <= size.estimatedBytes() + FIXED_BYTES,
+                    used + " bytes for an estimate of " + size.estimatedBytes());
         }
     }
 }

@@ -76,9 +76,9 @@ class HostileMasterTest {
                 frame(command("WATCH", "k")),
                 frame(set + set),
                 withByte(frame(set), 6, 200),
-                withByte(frame(command("SELECT", "200") + set), 7, Frame.TRANSACTION),
-                withByte(frame(command("SELECT", "999")), 7, Frame.TRANSACTION),
-                withByte(frame("\7\1\0\0\0\0\0\0" + "x".repeat(2000)), 7, Frame.EPOCH));
+                withByte(frame(command("SELECT", "200") + set), 7, Frame.FLAG_TRANSACTION),
+                withByte(frame(command("SELECT", "999")), 7, Frame.FLAG_TRANSACTION),
+                withByte(frame("\7\1\0\0\0\0\0\0" + "x".repeat(2000)), 7, Frame.FLAG_EPOCH));
     }
 
     private static ByteString withByte(ByteString frame, int index, int value) {
@@ -304,7 +304,7 @@ class HostileMasterTest {
         try (var master = new FakeMaster();
                 var node = NodeProcess.limitedTo(256, directory, "--appendonly", "yes");
                 var client = new RespClient(node.port)) {
-            follow(master, client).frames(START, withByte(frame(commands), 7, Frame.TRANSACTION), false);
+            follow(master, client).frames(START, withByte(frame(commands), 7, Frame.FLAG_TRANSACTION), false);
             master.next();
 
             assertEquals(START, client.infoNumber("master_repl_offset"));

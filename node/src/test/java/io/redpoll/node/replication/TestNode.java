@@ -125,9 +125,9 @@ public final class TestNode implements AutoCloseable {
             var serverConfig = ServerConfig.of(config);
             var journalConfig = JournalDirectives.of(config);
             var clock = Clock.SYSTEM;
-            var peers = new PeerChannels(() -> ClusterConfig.login(config), () -> null);
+            var peers = new PeerChannels(() -> ClusterConfig.peerLogin(config), () -> null);
             var slab = new Slab(1L << 34);
-            var keyspaceConfig = KeyspaceDirectives.follow(config);
+            var keyspaceConfig = KeyspaceDirectives.createLiveConfig(config);
             keyspace = new Keyspace(keyspaceConfig, slab, clock);
             journal = new Journal(journalConfig);
             var disk = Disk.system();

@@ -71,12 +71,12 @@ class DefragmenterTest {
                 store.delete(key(i));
             }
             store.access.releaseCachedBlocks();
-            store.config.maxmemoryBytes(slab.usedExactly() + (4 << 20));
+            store.config.maxmemoryBytes(slab.exactUsedBytes() + (4 << 20));
             var defragmenter = defragmenter(store);
             defragmenter.wakeIfDue();
             assertFalse(store.keyspace.isOverLimit(), "without eviction, writes would fail");
 
-            store.config.policy(EvictionPolicy.ALLKEYS_LRU);
+            store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
             defragmenter.wakeIfDue();
             assertTrue(store.keyspace.isOverLimit());
 
@@ -118,12 +118,12 @@ class DefragmenterTest {
                 }
             }
             store.access.releaseCachedBlocks();
-            assertTrue(slab.reserved() > 3 * slab.usedExactly(), "sparse at first: " + slab.reserved());
+            assertTrue(slab.reservedBytes() > 3 * slab.exactUsedBytes(), "sparse at first: " + slab.reservedBytes());
 
             run(defragmenter(store));
 
-            long allowed = slab.usedExactly() * 13 / 10 + (2 << 20);
-            assertTrue(slab.reserved() < allowed, slab.reserved() + " held for " + slab.usedExactly());
+            long allowed = slab.exactUsedBytes() * 13 / 10 + (2 << 20);
+            assertTrue(slab.reservedBytes() < allowed, slab.reservedBytes() + " held for " + slab.exactUsedBytes());
             for (int i = 0; i < KEYS; i += 5) {
                 assertEquals(longValue(i), store.get(key(i)));
                 assertEquals(i % 7 == 0 ? store.nowMs + 1000 + i : Strings.NO_EXPIRY, store.expiresAt(key(i)));
@@ -150,12 +150,12 @@ class DefragmenterTest {
                 store.delete(key(i));
             }
             store.access.releaseCachedBlocks();
-            assertTrue(slab.reserved() > 2 * slab.usedExactly(), "sparse at first: " + slab.reserved());
+            assertTrue(slab.reservedBytes() > 2 * slab.exactUsedBytes(), "sparse at first: " + slab.reservedBytes());
 
             run(defragmenter(store));
 
-            long allowed = slab.usedExactly() * 13 / 10;
-            assertTrue(slab.reserved() < allowed, slab.reserved() + " held for " + slab.usedExactly());
+            long allowed = slab.exactUsedBytes() * 13 / 10;
+            assertTrue(slab.reservedBytes() < allowed, slab.reservedBytes() + " held for " + slab.exactUsedBytes());
         }
     }
 
@@ -206,14 +206,14 @@ class DefragmenterTest {
         try (var store = new TestStore(slab)) {
             fillSparsely(store);
             var defragmenter = defragmenter(store);
-            long before = slab.reserved();
+            long before = slab.reservedBytes();
             var mover = Thread.ofPlatform().start(() -> run(defragmenter));
             while (mover.isAlive()) {
                 int number = random.nextInt(KEYS / 5) * 5;
                 store.delete(key(number));
                 store.set(key(number), longValue(number));
             }
-            assertTrue(slab.reserved() < before / 2, slab.reserved() + " bytes are left of " + before);
+            assertTrue(slab.reservedBytes() < before / 2, slab.reservedBytes() + " bytes are left of " + before);
         }
     }
 
@@ -274,11 +274,13 @@ class DefragmenterTest {
                 }
             }
             store.access.releaseCachedBlocks();
-            assertTrue(slab.reserved() > 3 * slab.usedExactly(), "sparse at first: " + slab.reserved());
+            assertTrue(slab.reservedBytes() > 3 * slab.exactUsedBytes(), "sparse at first: " + slab.reservedBytes());
 
             run(defragmenter(store));
 
-            assertTrue(slab.reserved() < 2 * slab.usedExactly(), slab.reserved() + " for " + slab.usedExactly());
+            assertTrue(
+                    slab.reservedBytes() < 2 * slab.exactUsedBytes(),
+                    slab.reservedBytes() + " for " + slab.exactUsedBytes());
             expected.forEach((name, content) -> assertEquals(content, contentOf(store, name)));
         }
     }

@@ -46,7 +46,7 @@ class EvictionTest {
             store.get(key(i));
         }
         store.access.begin(0, store.nowMs);
-        store.config.maxmemoryBytes(store.slab.usedExactly() * 7 / 8);
+        store.config.maxmemoryBytes(store.slab.exactUsedBytes() * 7 / 8);
     }
 
     /// Each [#fill()] has other keys. The same keys would have the same neighbours in the table, because the seed of
@@ -57,7 +57,7 @@ class EvictionTest {
 
     @Test
     void writeIsNotRefusedWhileASnapshotBegins() {
-        store.config.policy(EvictionPolicy.ALLKEYS_LRU);
+        store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
         fill();
 
         store.keyspace.locks().lockAll();
@@ -72,7 +72,7 @@ class EvictionTest {
     @ValueSource(longs = {2_000_000, Long.MAX_VALUE})
     @Rotates
     void onlyVolatileKeyOfALargeSlotIsFound(long expiresAtMs) {
-        store.config.policy(EvictionPolicy.VOLATILE_LRU);
+        store.config.evictionPolicy(EvictionPolicy.VOLATILE_LRU);
         for (int i = 0; i < 500_000; i++) {
             store.set("{t}" + i, "", Strings.NO_EXPIRY);
         }
@@ -87,7 +87,7 @@ class EvictionTest {
 
     @Test
     void failureNamesTheSlotThatASlowCommandHolds() {
-        store.config.policy(EvictionPolicy.ALLKEYS_LRU);
+        store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
         store.set("k", "v".repeat(100_000), Strings.NO_EXPIRY);
         store.config.maxmemoryBytes(1);
         int slot = Slice.of("k").slot();
@@ -102,7 +102,7 @@ class EvictionTest {
 
     @Test
     void aSlotThatIsReleasedAfterTheLimitWasLiftedKeepsItsKeys() {
-        store.config.policy(EvictionPolicy.ALLKEYS_RANDOM);
+        store.config.evictionPolicy(EvictionPolicy.ALLKEYS_RANDOM);
         fill();
         store.keyspace.retain(slot -> {
             store.config.maxmemoryBytes(0);
@@ -124,7 +124,7 @@ class EvictionTest {
     @Test
     void nothingIsEvictedWithoutALimit() {
         fill();
-        store.config.maxmemoryBytes(0).policy(EvictionPolicy.ALLKEYS_LRU);
+        store.config.maxmemoryBytes(0).evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
         assertTrue(store.keyspace.evict(store.access));
         assertEquals(KEYS, store.keyspace.size(0));
     }
@@ -139,7 +139,7 @@ class EvictionTest {
             store.set("key", "expires", 2_000_000);
             store.set("key", "stays", Strings.NO_EXPIRY);
         }
-        store.config.maxmemoryBytes(1).policy(EvictionPolicy.VOLATILE_LRU);
+        store.config.maxmemoryBytes(1).evictionPolicy(EvictionPolicy.VOLATILE_LRU);
 
         for (int i = 0; i < 500; i++) {
             assertFalse(store.keyspace.evict(store.access));
@@ -158,7 +158,7 @@ class EvictionTest {
     @EnumSource(value = EvictionPolicy.class, mode = EnumSource.Mode.EXCLUDE, names = "NOEVICTION")
     void memoryComesBelowTheLimit(EvictionPolicy policy) {
         fill();
-        store.config.policy(policy);
+        store.config.evictionPolicy(policy);
         assertTrue(store.keyspace.evictExactly(store.access));
         assertFalse(store.keyspace.evictionLimit().isExceededExactly());
         long left = store.keyspace.size(0);
@@ -171,7 +171,7 @@ class EvictionTest {
     @Test
     void evictionForOneCommandHasATimeLimit() {
         fill();
-        store.config.policy(EvictionPolicy.ALLKEYS_LRU).tenacity(0);
+        store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU).evictionTenacity(0);
         int commands = 0;
         while (store.keyspace.evictionLimit().isExceededExactly()) {
             long before = store.keyspace.size(0);
@@ -192,7 +192,7 @@ class EvictionTest {
         long inUse = 0;
         for (int round = 0; round < 9; round++) {
             fill();
-            store.config.policy(EvictionPolicy.ALLKEYS_LRU);
+            store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
             assertTrue(store.keyspace.evictExactly(store.access));
             gone += KEYS - store.keyspace.size(0);
             inUse += KEYS / 2 - lower();
@@ -234,7 +234,7 @@ class EvictionTest {
     @Test
     void keysThatExpireSoonestAreEvictedFirst() {
         fill();
-        store.config.policy(EvictionPolicy.VOLATILE_TTL);
+        store.config.evictionPolicy(EvictionPolicy.VOLATILE_TTL);
         assertTrue(store.keyspace.evictExactly(store.access));
         long last = 0;
         for (int i = KEYS - 1000; i < KEYS; i++) {
@@ -247,10 +247,10 @@ class EvictionTest {
     void volatilePolicyGivesUpWithoutVolatileKeys() {
         store.set("a", "1");
         store.set("b", "1", 2_000_000);
-        store.config.maxmemoryBytes(1).policy(EvictionPolicy.VOLATILE_LRU);
-        long before = store.slab.usedExactly();
+        store.config.maxmemoryBytes(1).evictionPolicy(EvictionPolicy.VOLATILE_LRU);
+        long before = store.slab.exactUsedBytes();
         store.access.begin(0, store.nowMs);
-        while (store.slab.used() == 0) {
+        while (store.slab.usedBytes() == 0) {
             store.set("c" + before++, "1");
         }
         assertFalse(store.keyspace.evictExactly(store.access));

@@ -233,7 +233,7 @@ class KeyspaceTest {
     /// The memory of five million keys of 16 bytes with values of 16 bytes, computed from every 64th slot.
     @Test
     void smallPairsTakeFiftyOneBytesEach() {
-        long before = store.slab.usedExactly();
+        long before = store.slab.exactUsedBytes();
         var key = Slice.of("key:000000000000");
         int keys = 0;
         for (int number = 0; number < 5_000_000; number++) {
@@ -248,7 +248,7 @@ class KeyspaceTest {
                 keys++;
             }
         }
-        double bytes = (store.slab.usedExactly() - before) / (double) keys;
+        double bytes = (store.slab.exactUsedBytes() - before) / (double) keys;
         assertTrue(bytes <= 51, bytes + " bytes for each of " + keys + " keys");
     }
 

@@ -193,7 +193,7 @@ class ListsTest {
             push("l", false, "element " + i % 100_000);
         }
         long elements = 200_000L * 15;
-        long used = store.slab.usedExactly();
+        long used = store.slab.exactUsedBytes();
         assertTrue(used < elements * 1.1, "takes " + used);
     }
 

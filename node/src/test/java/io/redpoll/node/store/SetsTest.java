@@ -121,16 +121,16 @@ class SetsTest {
                 .limit(1_002)
                 .mapToObj(Integer::toString)
                 .toList();
-        long emptyBytes = store.slab.usedExactly();
+        long emptyBytes = store.slab.exactUsedBytes();
 
         members.forEach(member -> add("s", member));
 
         long shownBytes = store.with("s", key -> store.access.keys().bytes(key, Long.MAX_VALUE));
-        assertTrue(shownBytes > 0.9 * (store.slab.usedExactly() - emptyBytes), shownBytes + " bytes");
+        assertTrue(shownBytes > 0.9 * (store.slab.exactUsedBytes() - emptyBytes), shownBytes + " bytes");
 
         members.subList(1, members.size()).forEach(member -> remove("s", member));
 
-        long bytes = store.slab.usedExactly() - emptyBytes;
+        long bytes = store.slab.exactUsedBytes() - emptyBytes;
         assertTrue(bytes < 1_000, bytes + " bytes");
     }
 
@@ -139,7 +139,7 @@ class SetsTest {
     @ValueSource(booleans = {false, true})
     @Rotates
     void setThatHasShrunkGivesUpItsSegments(boolean isInOrderOfScan) {
-        long emptyBytes = store.slab.usedExactly();
+        long emptyBytes = store.slab.exactUsedBytes();
         var members = IntStream.range(0, 200_000).mapToObj(i -> "m" + i).collect(Collectors.toList());
         members.forEach(member -> add("s", member));
         if (isInOrderOfScan) {
@@ -150,7 +150,7 @@ class SetsTest {
         members.subList(0, keptFrom).forEach(member -> remove("s", member));
 
         assertEquals(Set.copyOf(members.subList(keptFrom, members.size())), content("s"));
-        long bytes = store.slab.usedExactly() - emptyBytes;
+        long bytes = store.slab.exactUsedBytes() - emptyBytes;
         assertTrue(bytes < 10_000, bytes + " bytes");
     }
 

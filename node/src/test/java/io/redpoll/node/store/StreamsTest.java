@@ -511,11 +511,11 @@ class StreamsTest {
             for (int i = 1; i <= 130; i++) {
                 append(key, new StreamId(1, i), "f", i == 1 ? "x".repeat(size) : "");
             }
-            long usedBytes = store.slab.usedExactly();
+            long usedBytes = store.slab.exactUsedBytes();
 
             for (int i = 1; i <= 128; i++) {
                 assertTrue(delete(key, new StreamId(1, i)));
-                assertEquals(usedBytes, store.slab.usedExactly());
+                assertEquals(usedBytes, store.slab.exactUsedBytes());
             }
         }
     }

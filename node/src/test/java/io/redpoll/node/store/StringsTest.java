@@ -156,9 +156,9 @@ class StringsTest {
     @Test
     void smallPairTakesFortyBytesOfARecord() {
         store.set("0123456789abcdef", "0123456789abcdef");
-        long first = store.slab.usedExactly();
+        long first = store.slab.exactUsedBytes();
         // A key in the same slot, whose first bucket has room.
         store.set("{0123456789abcdef}", "0123456789abcd");
-        assertEquals(40, store.slab.usedExactly() - first);
+        assertEquals(40, store.slab.exactUsedBytes() - first);
     }
 }

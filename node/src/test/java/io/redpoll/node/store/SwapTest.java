@@ -116,9 +116,9 @@ class SwapTest {
             }
             store.access.releaseCachedBlocks();
             defragmenter.round();
-            assertEquals(0, Swap.PROCESS.bytes());
+            assertEquals(0, Swap.PROCESS.swappedBytes());
 
-            while (Swap.PROCESS.bytes() < 12 * REGION_BYTES) {
+            while (Swap.PROCESS.swappedBytes() < 12 * REGION_BYTES) {
                 MemoryCeiling.PROCESS.addPromisedBytes(REGION_BYTES / 2);
                 defragmenter.round();
                 assertFalse(MemoryCeiling.isAboveLimitWith(0), "the process is above its limit");
@@ -132,11 +132,11 @@ class SwapTest {
 
     private static void refillSparseRegions() {
         var slab = new Slab();
-        var cache = slab.cache();
+        var cache = slab.openCache();
         allocateRegions(cache).forEach(Runnable::run);
         cache.releaseCachedBlocks();
         slab.discardFreePages();
-        while (Swap.PROCESS.bytes() == 0) {
+        while (Swap.PROCESS.swappedBytes() == 0) {
             Memory.fill(cache.allocate(REGION_BYTES), REGION_BYTES, (byte) 1);
         }
 
@@ -167,12 +167,12 @@ class SwapTest {
             record = GrowingBuffers.makeRoom(record, Long.BYTES).writeLongLE(at);
         }
         try (var journal = new Journal(JournalConfigs.in("none").build());
-                var reader = Objects.requireNonNull(journal.reader(0))) {
+                var reader = Objects.requireNonNull(journal.openReader(0))) {
             journal.append(0, 0, 0, record.memoryAddress(), LIMIT_BYTES);
 
             assertTrue(reader.poll(1));
             for (long at = 0; at < LIMIT_BYTES; at += Long.BYTES) {
-                assertEquals(at, Memory.getLong(Frame.payload(reader.address()) + at));
+                assertEquals(at, Memory.getLong(Frame.payloadAddress(reader.polledAddress()) + at));
             }
             assertFalse(MemoryCeiling.isAboveLimitWith(0), "the process is above its limit");
         }

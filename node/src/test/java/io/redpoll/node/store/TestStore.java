@@ -37,7 +37,7 @@ final class TestStore implements AutoCloseable {
 
     TestStore(Slab slab) {
         this.slab = slab;
-        this.before = slab.usedExactly();
+        this.before = slab.exactUsedBytes();
         this.keyspace = new Keyspace(config, slab, () -> nowMs);
         this.access = keyspace.access();
     }
@@ -61,7 +61,7 @@ final class TestStore implements AutoCloseable {
     @Override
     public void close() {
         keyspace.close();
-        assertEquals(before, slab.usedExactly(), "leaked");
+        assertEquals(before, slab.exactUsedBytes(), "leaked");
     }
 
     /// Receives snapshots that have only strings.

@@ -42,7 +42,7 @@ public final class Memory {
     public static boolean reportAllocated(long address, long length) {
         var activeChecker = checker;
         if (activeChecker != null) {
-            activeChecker.allocated(address, length);
+            activeChecker.onAllocated(address, length);
         }
         return true;
     }
@@ -51,7 +51,7 @@ public final class Memory {
     public static boolean reportFreed(long address, long length) {
         var activeChecker = checker;
         if (activeChecker != null) {
-            activeChecker.freed(address, length);
+            activeChecker.onFreed(address, length);
         }
         return true;
     }

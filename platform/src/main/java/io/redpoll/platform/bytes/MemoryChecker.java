@@ -11,8 +11,8 @@ public interface MemoryChecker {
     void requireLive(long address, long length);
 
     /// Called when a block was allocated.
-    void allocated(long address, long length);
+    void onAllocated(long address, long length);
 
     /// Called when a block was freed, with the same length as for its allocation.
-    void freed(long address, long length);
+    void onFreed(long address, long length);
 }

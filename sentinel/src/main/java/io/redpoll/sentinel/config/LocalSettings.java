@@ -57,7 +57,7 @@ public final class LocalSettings {
         var own = lines.lines().stream()
                 .filter(line ->
                         line.name().equals("sentinel") && !line.arguments().isEmpty())
-                .map(line -> new ConfigLines.Line(line.place(), line.text(), line.arguments()))
+                .map(line -> new ConfigLines.Line(line.location(), line.text(), line.arguments()))
                 .filter(line -> isDirective(line.name()))
                 .toList();
         this.values = Config.of(new ConfigLines(null, own), ALL);
@@ -67,7 +67,8 @@ public final class LocalSettings {
 
     /// @param name the word after `sentinel`, in lower case
     static boolean isDirective(String name) {
-        return ALL.declared().stream().anyMatch(setting -> setting.name().equals(name));
+        return ALL.declaredSettings().stream()
+                .anyMatch(setting -> setting.name().equals(name));
     }
 
     <T> T get(Setting<T> setting) {
@@ -83,9 +84,9 @@ public final class LocalSettings {
     /// The parameters of SENTINEL CONFIG with their values.
     public Map<String, String> parameters() {
         var parameters = new LinkedHashMap<String, String>();
-        ALL.declared().forEach(setting -> parameters.put(setting.name(), values.text(setting.name())));
+        ALL.declaredSettings().forEach(setting -> parameters.put(setting.name(), values.valueAsText(setting.name())));
         parameters.remove(DENY_SCRIPTS_RECONFIG.name());
-        parameters.put(LOGLEVEL, directives.config().text(LOGLEVEL));
+        parameters.put(LOGLEVEL, directives.config().valueAsText(LOGLEVEL));
         return parameters;
     }
 

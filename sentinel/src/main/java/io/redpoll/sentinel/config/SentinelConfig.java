@@ -76,12 +76,12 @@ public record SentinelConfig(
     /// The port that identifies this sentinel: the RESP port, or the TLS port if it is the only one or if servers
     /// connect with TLS.
     public int mainPort() {
-        return server().mainPort();
+        return server().peerPort();
     }
 
     /// `bind`: addresses to listen on; empty for all.
     public List<String> bind() {
-        return server().bindsByDefault() ? List.of() : server().bind();
+        return server().hasDefaultBind() ? List.of() : server().bind();
     }
 
     /// `requirepass`; empty for none.

@@ -34,7 +34,7 @@ public final class SentinelFile {
     /// @throws ConfigFileException if a line is not valid
     public SentinelConfig read(ConfigLines lines) throws ConfigFileException {
         var directives = SentinelDirectives.read(lines);
-        withoutEffect.addAll(directives.withoutEffect());
+        withoutEffect.addAll(directives.ignoredDirectives());
         var file = new SentinelRewrite(lines);
         var local = new LocalSettings(lines, directives, file);
         for (var line : lines.lines()) {
@@ -44,9 +44,9 @@ public final class SentinelFile {
                     read(line.arguments(), local);
                 }
             } catch (ConfigException wrong) {
-                throw line.wrong(wrong.reason());
+                throw line.invalidLineError(wrong.reason());
             } catch (NumberFormatException wrong) {
-                throw line.wrong("argument must be a number");
+                throw line.invalidLineError("argument must be a number");
             }
         }
         return new SentinelConfig(

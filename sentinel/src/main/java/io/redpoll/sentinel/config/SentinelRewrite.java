@@ -356,7 +356,7 @@ public final class SentinelRewrite {
         if (!Files.isWritable(file)) {
             throw new AccessDeniedException(file.toString());
         }
-        ConfigRewrite.replace(file, after);
+        ConfigRewrite.replaceFile(file, after);
     }
 
     /// Refuses what is not a regular file, because a pipe such as `/dev/stdin` cannot be read twice.
@@ -364,7 +364,7 @@ public final class SentinelRewrite {
         if (!Files.isRegularFile(file)) {
             throw new IOException(file + " is not a regular file");
         }
-        return ConfigRewrite.read(file);
+        return ConfigRewrite.readLines(file);
     }
 
     private synchronized List<String> rewritten(List<String> before) {

@@ -31,8 +31,8 @@ public final class SentinelLog implements EventLogger {
 
     /// Applies `loglevel`, `log-format` and `log-timestamp-format`.
     public void configure(ProcessConfig config) {
-        lowest = config.logLevel().lowest();
-        format = format(config.logFormat(), config.logTimestamps());
+        lowest = config.logLevel().lowestJavaLevel();
+        format = format(config.logFormat(), config.logTimestampFormat());
     }
 
     private static Formatter format(RedisLogFormatter.Format format, RedisLogFormatter.TimestampFormat timestamps) {

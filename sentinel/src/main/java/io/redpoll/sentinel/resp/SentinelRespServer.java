@@ -110,7 +110,7 @@ public final class SentinelRespServer implements AutoCloseable {
         var directives = config.directives().config();
         accounts = new UserAccounts(directives, config.directives().directory(), clock);
         users = accounts.users();
-        var limits = new ConfiguredLimits(directives, KeyspaceDirectives.follow(directives), users);
+        var limits = new ConfiguredLimits(directives, KeyspaceDirectives.createLiveConfig(directives), users);
         sessions = new Sessions(limits);
         channels = new Channels(limits::subscriberBytesMax, PATTERN_BYTES_MAX);
         userChanges = accounts.changes(sessions, channels, UserChanges.Cluster.NONE);
@@ -178,7 +178,7 @@ public final class SentinelRespServer implements AutoCloseable {
         }
         users.onChange(peerServer::enforceChangedRights);
         accounts.load(commands);
-        if (AclConfig.of(directives).file().isEmpty()) {
+        if (AclConfig.of(directives).aclFile().isEmpty()) {
             var changed = new ChangedUsers(users, config.file());
             users.onChange(() -> {
                 peerServer.enforceChangedRights();

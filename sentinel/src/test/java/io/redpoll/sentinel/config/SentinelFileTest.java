@@ -33,7 +33,7 @@ class SentinelFileTest {
         assertEquals(List.of(), config.masters());
         assertEquals(RaftTiming.DEFAULT, config.timing());
         assertEquals("", config.password());
-        assertFalse(config.server().protectedMode());
+        assertFalse(config.server().isProtectedMode());
     }
 
     @Test

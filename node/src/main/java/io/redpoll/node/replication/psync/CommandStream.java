@@ -143,7 +143,7 @@ final class CommandStream implements Runnable {
         this.backlogBytes = backlogBytes;
         this.clock = clock;
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, clock);
-        this.position = reader.end();
+        this.position = reader.endPosition();
         this.end = position;
         this.first = new Piece(end);
         this.last = first;
@@ -333,7 +333,7 @@ final class CommandStream implements Runnable {
                 } else if (reader.isLost()) {
                     end("the journal was reset, or the replica is too slow");
                 } else {
-                    reader.await(SLEEP_NS, () -> !queuedCommands.isEmpty());
+                    reader.awaitAppend(SLEEP_NS, () -> !queuedCommands.isEmpty());
                 }
             }
         } catch (RuntimeException e) {
@@ -346,17 +346,17 @@ final class CommandStream implements Runnable {
 
     private boolean readJournal() {
         boolean found = reader.poll(BATCH_BYTES);
-        if (reader.length() < LARGE_BYTES) {
+        if (reader.polledBytes() < LARGE_BYTES) {
             copyRecords();
             return found;
         }
-        freeSentPieces(reader.length());
-        throttle.await(reader.length());
+        freeSentPieces(reader.polledBytes());
+        throttle.await(reader.polledBytes());
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
-            if (room.tryReserveNextStep(reader.length())) {
+            if (room.tryReserveNextStep(reader.polledBytes())) {
                 copyRecords();
             } else {
-                end("there is no memory to send a write of %d bytes".formatted(reader.length()));
+                end("there is no memory to send a write of %d bytes".formatted(reader.polledBytes()));
             }
         }
         return found;
@@ -364,15 +364,15 @@ final class CommandStream implements Runnable {
 
     private synchronized void copyRecords() {
         long from = reader.position();
-        long address = reader.address();
-        for (int at = 0; at < reader.length() && !ended; at += Frame.size(address + at)) {
+        long address = reader.polledAddress();
+        for (int at = 0; at < reader.polledBytes() && !ended; at += Frame.size(address + at)) {
             startJoiningReplicas(from + at);
             text.write(address + at, sink);
-            noteLarge(Frame.length(address + at));
+            noteLarge(Frame.payloadLength(address + at));
         }
-        position = reader.end();
+        position = reader.endPosition();
         startJoiningReplicas(position);
-        if (reader.length() > 0) {
+        if (reader.polledBytes() > 0) {
             recordPosition();
         }
         if (acknowledgementsWantedAt > 0 && acknowledgementsWantedAt <= position) {

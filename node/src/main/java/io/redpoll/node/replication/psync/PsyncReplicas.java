@@ -141,7 +141,7 @@ public final class PsyncReplicas implements AutoCloseable {
         if (current != null && current.join(replica, journal.end())) {
             return;
         }
-        var reader = journal.reader(journal.end());
+        var reader = journal.openReader(journal.end());
         if (reader == null) {
             replica.end("the journal was reset");
             return;

@@ -63,7 +63,7 @@ public final class DataLossPolicy {
         if (keys == 0) {
             return true;
         }
-        if (config.get().onDataLoss() == OnDataLoss.REFUSE || isStrict.getAsBoolean()) {
+        if (config.get().onMasterDataLoss() == OnDataLoss.REFUSE || isStrict.getAsBoolean()) {
             refuseReads();
             return false;
         }

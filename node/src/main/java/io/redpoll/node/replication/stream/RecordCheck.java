@@ -28,10 +28,10 @@ final class RecordCheck {
     /// @throws IllegalStateException if the record is refused
     void check(long frame) {
         requireDatabase(Frame.db(frame));
-        boolean isTransaction = (Frame.flags(frame) & Frame.TRANSACTION) != 0;
-        long end = Frame.payload(frame) + Frame.length(frame);
+        boolean isTransaction = (Frame.flags(frame) & Frame.FLAG_TRANSACTION) != 0;
+        long end = Frame.payloadAddress(frame) + Frame.payloadLength(frame);
         try {
-            for (long at = Frame.payload(frame); at < end; at = requests.endAddress(0)) {
+            for (long at = Frame.payloadAddress(frame); at < end; at = requests.endAddress(0)) {
                 requests.clear();
                 long next = reader.read(at, end, requests, 1);
                 if (requests.count() == 0

@@ -114,7 +114,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         check(buffer.address(), buffer.size());
         throttle.await(2L * buffer.size()); // for the journal and for the data
         LoadLimit.requireReplicaRoom(2L * buffer.size());
-        data.journal().requireEnd(offset);
+        data.journal().requireEndsAt(offset);
         applyAndAppend(offset);
     }
 
@@ -143,10 +143,10 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
 
     /// Keeps records out of the journal with which the append-only file could not be loaded.
     private void check(long address, int length) {
-        Frame.requireWhole(address, length);
+        Frame.requireWholeFrames(address, length);
         try {
             for (long frame = address; frame < address + length; frame += Frame.size(frame)) {
-                if ((Frame.flags(frame) & (Frame.EPOCH | Frame.NOOP)) == 0) {
+                if ((Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0) {
                     records.check(frame);
                 }
             }
@@ -163,8 +163,8 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
                 applier.deferBroadcasts();
             }
             for (long frame = address; frame < address + length; frame += Frame.size(frame)) {
-                if ((Frame.flags(frame) & (Frame.EPOCH | Frame.NOOP)) == 0) {
-                    applier.apply(Frame.db(frame), Frame.payload(frame), Frame.length(frame));
+                if ((Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0) {
+                    applier.apply(Frame.db(frame), Frame.payloadAddress(frame), Frame.payloadLength(frame));
                 }
             }
             data.keyspace().loadLimit().require(length); // for the journal

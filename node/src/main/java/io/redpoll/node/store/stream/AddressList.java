@@ -100,9 +100,9 @@ final class AddressList {
     /// The size of a list, without its blocks.
     static long bytes(long list) {
         if (!isPaged(list)) {
-            return list == 0 ? 0 : SizeClass.round(arrayBytes(capacity(list)));
+            return list == 0 ? 0 : SizeClass.roundUp(arrayBytes(capacity(list)));
         }
-        long bytes = SizeClass.round(PAGED_BYTES) + bytes(pages(list)) + bytes(starts(list));
+        long bytes = SizeClass.roundUp(PAGED_BYTES) + bytes(pages(list)) + bytes(starts(list));
         for (int page = 0; page < count(pages(list)); page++) {
             bytes += bytes(page(list, page));
         }

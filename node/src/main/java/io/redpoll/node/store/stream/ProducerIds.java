@@ -188,8 +188,8 @@ public final class ProducerIds {
                 Memory.putLong(block + i, 0);
             }
             var limits = stream.limits();
-            Memory.putInt(block + StreamProducers.SECONDS, limits.streamIdSeconds());
-            Memory.putInt(block + StreamProducers.IDS_MAX, limits.streamIdsMax());
+            Memory.putInt(block + StreamProducers.SECONDS, limits.streamIdempotencySeconds());
+            Memory.putInt(block + StreamProducers.IDS_MAX, limits.streamIdempotentIdsMax());
             StreamRoot.setProducers(root, block);
         }
         return block;

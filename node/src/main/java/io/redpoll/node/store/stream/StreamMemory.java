@@ -40,7 +40,7 @@ public final class StreamMemory {
             bytes += CountedTree.bytes(chunks);
             var cursor = new TreeCursor();
             for (boolean hasEntry = cursor.first(chunks); hasEntry; hasEntry = cursor.next()) {
-                bytes += SizeClass.round(StreamChunk.blockBytes(cursor.item()));
+                bytes += SizeClass.roundUp(StreamChunk.blockBytes(cursor.item()));
             }
         }
         long groups = StreamRoot.groups(root);
@@ -53,11 +53,11 @@ public final class StreamMemory {
     private static long bytesOfGroup(long group) {
         long pending = pending(group);
         long consumers = Memory.getLong(group + StreamGroup.CONSUMERS);
-        long bytes = SizeClass.round(NamedBlocks.bytes(group)) + AddressList.bytes(consumers);
-        bytes += CountedTree.bytes(pending) + CountedTree.count(pending) * SizeClass.round(PendingEntries.BYTES);
+        long bytes = SizeClass.roundUp(NamedBlocks.bytes(group)) + AddressList.bytes(consumers);
+        bytes += CountedTree.bytes(pending) + CountedTree.count(pending) * SizeClass.roundUp(PendingEntries.BYTES);
         for (int i = 0; i < AddressList.count(consumers); i++) {
             long consumer = AddressList.at(consumers, i);
-            bytes += SizeClass.round(NamedBlocks.bytes(consumer))
+            bytes += SizeClass.roundUp(NamedBlocks.bytes(consumer))
                     + CountedTree.bytes(Memory.getLong(consumer + StreamConsumer.PENDING));
         }
         return bytes;

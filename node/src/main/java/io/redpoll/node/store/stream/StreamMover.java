@@ -44,11 +44,11 @@ public final class StreamMover {
         rank = 0;
     }
 
-    /// Moves about [BlockMover#STEP] blocks, and returns whether there may be more.
+    /// Moves about [BlockMover#BLOCKS_PER_STEP] blocks, and returns whether there may be more.
     public boolean step(long root) {
-        long end = mover.seen() + BlockMover.STEP;
+        long end = mover.checkedCount() + BlockMover.BLOCKS_PER_STEP;
         while (group < AddressList.count(StreamRoot.groups(root))) {
-            if (mover.seen() >= end) {
+            if (mover.checkedCount() >= end) {
                 return true;
             }
             if (group == NONE) {
@@ -138,7 +138,7 @@ public final class StreamMover {
                 producer++;
                 rank = 0;
             }
-            if (mover.seen() >= end) {
+            if (mover.checkedCount() >= end) {
                 return true;
             }
         }

@@ -138,15 +138,15 @@ public final class StreamProducers {
             return 0;
         }
         long list = Memory.getLong(block + LIST);
-        long bytes = SizeClass.round(BYTES) + AddressList.bytes(list);
+        long bytes = SizeClass.roundUp(BYTES) + AddressList.bytes(list);
         for (int i = 0; i < AddressList.count(list); i++) {
             long producer = AddressList.at(list, i);
             long ids = byName(producer);
-            bytes += SizeClass.round(NamedBlocks.bytes(producer))
+            bytes += SizeClass.roundUp(NamedBlocks.bytes(producer))
                     + AddressList.bytes(ids)
                     + CountedTree.bytes(byEntry(producer));
             for (int k = 0; k < AddressList.count(ids); k++) {
-                bytes += SizeClass.round(NamedBlocks.bytes(AddressList.at(ids, k)));
+                bytes += SizeClass.roundUp(NamedBlocks.bytes(AddressList.at(ids, k)));
             }
         }
         return bytes;

@@ -44,7 +44,7 @@ final class TreeNode {
     /// The capacity of a root leaf with `count` entries, rounded up to fill a block of memory.
     static int capacityFor(int count, int keyBytes) {
         int entryBytes = entryBytes(0, keyBytes);
-        long bytes = SizeClass.round(HEADER_BYTES + (long) count * entryBytes);
+        long bytes = SizeClass.roundUp(HEADER_BYTES + (long) count * entryBytes);
         return (int) Math.min((bytes - HEADER_BYTES) / entryBytes, capacityMax(0, keyBytes));
     }
 

@@ -19,7 +19,7 @@ class AddressListTest {
     void behavesAsAJavaListAndLeaksNothing(int fromPercent, int toPercent) {
         var random = new SplittableRandom(Seed.get());
         var slab = new Slab(1L << 33);
-        var cache = slab.cache();
+        var cache = slab.openCache();
         var model = new ArrayList<Long>();
         long list = 0;
         for (boolean grows : new boolean[] {true, false}) {
@@ -41,7 +41,7 @@ class AddressListTest {
                     IntStream.range(0, AddressList.count(list))
                             .mapToObj(i -> AddressList.at(result, i))
                             .toList());
-            assertEquals(slab.usedExactly(), AddressList.bytes(list));
+            assertEquals(slab.exactUsedBytes(), AddressList.bytes(list));
         }
     }
 }
