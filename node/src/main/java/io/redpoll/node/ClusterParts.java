@@ -85,7 +85,7 @@ final class ClusterParts implements AutoCloseable {
                 state, replication.announced, ClusterConfig.of(config).sentinels(), peers, directory, mapThread);
         var sentinels = new SentinelHosting(
                 control, directory, peerParts.server, peers, peerParts.tls, MonotonicClock.SYSTEM, mapThread);
-        keyspace.retain(slot -> state.slots().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
+        keyspace.retainSlots(slot -> state.slots().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
         staleKeys = new StaleKeyCleaner(state, keyspace, dispatch.internalClients);
         slotReceiver = new SlotReceiver(
                 state,

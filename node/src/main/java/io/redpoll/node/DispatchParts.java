@@ -70,7 +70,7 @@ final class DispatchParts implements AutoCloseable {
             LongSupplier monitorOutputBytesMax) {
         pauses = new Pauses(state, keyspace.locks(), keyWaits::resumeAll);
         longCommands = new LongCommands(state, pauses);
-        keyspace.onLongHold(() -> longCommands.begin(false)::end);
+        keyspace.onLongLockHold(() -> longCommands.begin(false)::end);
         logs = new CommandLogs(clock, audit);
         monitors = new Monitors(clock, monitorOutputBytesMax);
         evictions = new Evictions(state, keyspace, logs.latency);

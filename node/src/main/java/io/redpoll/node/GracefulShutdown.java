@@ -159,7 +159,7 @@ final class GracefulShutdown implements Shutdown {
     /// Waits for [#prepare]. Any of its steps may need the lock of a command that never ends, and the disk may stall.
     /// The result is then true if the operator accepts a shutdown without a snapshot.
     private boolean await(CompletableFuture<Boolean> prepared) {
-        var unlocked = CompletableFuture.runAsync(locks::passAll, inThread("pausing"));
+        var unlocked = CompletableFuture.runAsync(locks::awaitAllCurrentHolders, inThread("pausing"));
         while (!prepared.thenApply(_ -> true)
                 .completeOnTimeout(false, CLOSE_SECONDS_MAX, TimeUnit.SECONDS)
                 .join()) {
@@ -168,7 +168,7 @@ final class GracefulShutdown implements Shutdown {
                 hasGivenUp = true;
                 return true;
             } else if (unlocked.isDone()) {
-                unlocked = CompletableFuture.runAsync(locks::passAll, inThread("pausing"));
+                unlocked = CompletableFuture.runAsync(locks::awaitAllCurrentHolders, inThread("pausing"));
             } else if (mayGiveUpSaving) {
                 LOG.log(Level.WARNING, "A command does not end. Exiting without the final snapshot");
                 hasGivenUp = true;

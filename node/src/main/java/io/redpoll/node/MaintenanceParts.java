@@ -35,6 +35,6 @@ final class MaintenanceParts {
                 releaseCachedBlocks,
                 observers.tracking::defragment);
         core.counters().addResetListener(defragmenter::resetStatistics);
-        core.counters().addResetListener(core.keyspace()::resetReclaimed);
+        core.counters().addResetListener(core.keyspace()::resetLazyFreedCount);
     }
 }

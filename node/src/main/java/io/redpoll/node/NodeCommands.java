@@ -67,7 +67,7 @@ final class NodeCommands {
         var keyspace = core.keyspace();
         var users = clients.accounts.users();
         var families = new ArrayList<>(DataFamilies.make(
-                keyspace::databases,
+                keyspace::databaseCount,
                 storage.keyspaceConfig,
                 () -> BloomConfig.of(config),
                 clients.limits::argumentBytesMax,
@@ -90,7 +90,8 @@ final class NodeCommands {
                         info.hello),
                 new UpgradeCommands(peers.server, acl.peerRights),
                 new SelectCommands(keyspace, state),
-                new ClientCommands(clients.sessions, users, keyspace.databases(), storage.keyspaceConfig::isImporting),
+                new ClientCommands(
+                        clients.sessions, users, keyspace.databaseCount(), storage.keyspaceConfig::isImporting),
                 new AclCommands(users, clients.accounts.log(), acl.changes, core.commands()),
                 new ClientPauseCommands(dispatch.pauses, MonotonicClock.SYSTEM, core.timer()),
                 new ModuleCommands(),

@@ -150,7 +150,7 @@ public final class ChangeNotifier {
     private void reportState(Slice key, int database) {
         assert keyspace.locks().isLocked(key.slot()) : "a change is reported after its slot was unlocked";
         var access = reader();
-        access.begin(database, Access.BEFORE_ALL);
+        access.begin(database, Access.BEFORE_ANY_EXPIRY);
         boolean exists = access.keys().exists(key);
         for (var observer : registered) {
             if (exists) {
@@ -164,14 +164,14 @@ public final class ChangeNotifier {
     private Access reader() {
         var access = reader;
         if (access == null) {
-            access = keyspace.access();
-            access.touching(false);
+            access = keyspace.openAccess();
+            access.setMarksKeysUsed(false);
             reader = access;
         }
         return access;
     }
 
-    /// Empties a database, or [Keyspace#ALL] of them, and reports it. The caller holds all locks.
+    /// Empties a database, or [Keyspace#ALL_DATABASES] of them, and reports it. The caller holds all locks.
     ///
     /// @param exists tests whether a key exists in a database, at the time of the command
     public void flush(int database, BiPredicate<Integer, Slice> exists) {
@@ -191,7 +191,7 @@ public final class ChangeNotifier {
         for (var observer : all) {
             observer.beforeSwap(one, other, exists);
         }
-        keyspace.exchangeLocked(one, other);
+        keyspace.swapDatabasesLocked(one, other);
         for (var observer : all) {
             observer.databasesSwapped(one, other);
         }

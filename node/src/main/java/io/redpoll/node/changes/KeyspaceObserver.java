@@ -41,7 +41,7 @@ public interface KeyspaceObserver {
 
     /// Called after all keys of a database were deleted.
     ///
-    /// @param database a number, or [Keyspace#ALL]
+    /// @param database a number, or [Keyspace#ALL_DATABASES]
     default void databaseEmptied(int database) {}
 
     /// Called after SWAPDB.
@@ -70,7 +70,7 @@ public interface KeyspaceObserver {
 
     /// Called before FLUSHDB or FLUSHALL.
     ///
-    /// @param database a number, or [Keyspace#ALL]
+    /// @param database a number, or [Keyspace#ALL_DATABASES]
     /// @param exists tests whether a key exists in a database
     default void beforeFlush(int database, BiPredicate<Integer, Slice> exists) {}
 

@@ -78,7 +78,7 @@ public final class KeyspaceObservers {
     /// Reports the whole content as new. All slots are locked.
     private void reportLoad() {
         for (var observer : registered) {
-            observer.databaseEmptied(Keyspace.ALL);
+            observer.databaseEmptied(Keyspace.ALL_DATABASES);
             if (observer.isActive()) {
                 reportAllKeys(observer);
             }
@@ -86,11 +86,11 @@ public final class KeyspaceObservers {
     }
 
     private void reportAllKeys(KeyspaceObserver observer) {
-        var scanner = keyspace.access();
-        var reader = keyspace.access();
-        reader.touching(false);
+        var scanner = keyspace.openAccess();
+        var reader = keyspace.openAccess();
+        reader.setMarksKeysUsed(false);
         try {
-            for (int database = 0; database < keyspace.databases(); database++) {
+            for (int database = 0; database < keyspace.databaseCount(); database++) {
                 if (keyspace.size(database) > 0) {
                     reportKeys(database, observer, scanner, reader);
                 }
@@ -102,10 +102,11 @@ public final class KeyspaceObservers {
     }
 
     private static void reportKeys(int database, KeyspaceObserver observer, Access scanner, Access reader) {
-        scanner.begin(database, Access.BEFORE_ALL);
-        reader.begin(database, Access.BEFORE_ALL);
+        scanner.begin(database, Access.BEFORE_ANY_EXPIRY);
+        reader.begin(database, Access.BEFORE_ANY_EXPIRY);
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            scanner.keys().keysInSlot(slot, Integer.MAX_VALUE, (key, _) -> observer.keyLoaded(database, key, reader));
+            scanner.keys()
+                    .visitKeysInSlot(slot, Integer.MAX_VALUE, (key, _) -> observer.keyLoaded(database, key, reader));
         }
     }
 }

@@ -163,7 +163,7 @@ public final class Watches implements KeyspaceObserver {
     @Override
     public void beforeFlush(int database, BiPredicate<Integer, Slice> exists) {
         if (isActive) {
-            touchWhere((db, key) -> (database == Keyspace.ALL || db == database) && exists.test(db, key));
+            touchWhere((db, key) -> (database == Keyspace.ALL_DATABASES || db == database) && exists.test(db, key));
         }
     }
 

@@ -155,7 +155,7 @@ public final class ClusterCommands implements Family {
         call.expect(Math.min(max, keyspace.size(KEY_COUNT_DB, slot)));
         call.control().withSlot(call, slot, () -> {
             int shown = call.keys()
-                    .keysInSlot(slot, max, (key, type) -> call.reply().bulk(key));
+                    .visitKeysInSlot(slot, max, (key, type) -> call.reply().bulk(key));
             call.reply().insertArrayHeader(mark, shown);
         });
     }

@@ -160,10 +160,10 @@ public final class SlotOwnership {
     }
 
     private boolean hasKeysLeft(int slot) {
-        var access = keyspace.access();
+        var access = keyspace.openAccess();
         try {
             access.begin(DATABASE, clock.nowMs());
-            return access.keys().keysInSlot(slot, 1, (key, type) -> {}) > 0;
+            return access.keys().visitKeysInSlot(slot, 1, (key, type) -> {}) > 0;
         } finally {
             access.close();
         }

@@ -371,7 +371,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// The current time in milliseconds since 1970, for computing expiry times. Unlike [#nowMs()], this is the real
     /// time even in commands that run with expiry switched off.
     public long clockMs() {
-        return nowMs() == Access.BEFORE_ALL ? data().clockMs() : nowMs();
+        return nowMs() == Access.BEFORE_ANY_EXPIRY ? data().wallClockMs() : nowMs();
     }
 
     /// Whether the command may block its session. In a transaction, in a script or on a worker thread it may not.
@@ -438,10 +438,11 @@ public final class Call implements Arguments, CommandMemory.Owner {
     ///
     /// @param bytesInAStep how many of the value's bytes take 100 ns
     public void expectValue(Slice key, int bytesInAStep) {
-        long extent = keys().extent(key);
+        long extent = keys().estimateReadWork(key);
         expect(extent);
         if (extent > 0 && (session.isOfScript() || mayMove())) {
-            expect(keys().bytes(key, STEPS_ON_LOOP_MAX) / bytesInAStep); // exact, because there are few elements
+            expect(keys().memoryUsageBytes(key, STEPS_ON_LOOP_MAX)
+                    / bytesInAStep); // exact, because there are few elements
         }
     }
 

@@ -115,7 +115,7 @@ public final class CommandMemory {
     public void awaitRoom(long bytes) {
         LargeResults.OF_PROCESS.awaitRoom(bytes);
         forced.growTo(bytes);
-        call.data().awaitRoom(bytes);
+        call.data().awaitFreeMemory(bytes);
     }
 
     /// Like [#reserve(long)], in the heap.

@@ -241,8 +241,8 @@ final class BlockedClientWaker {
 
     private int type(int db, long nowMs) {
         access.begin(db, nowMs);
-        access.reading(false);
-        access.reaping((state.restrictions() & Admission.STOPS_CHANGES) == 0);
+        access.setReadCommand(false);
+        access.setReadsRemoveExpiredKeys((state.restrictions() & Admission.STOPS_CHANGES) == 0);
         return access.keys().type(key);
     }
 

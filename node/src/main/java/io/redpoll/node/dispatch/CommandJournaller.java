@@ -117,7 +117,7 @@ final class CommandJournaller {
                     copy.array(2);
                     copy.bulk(JournalKeywords.DEL);
                     copy.bulk(key);
-                    call.data().keys().show(key, new KeyCommandWriter(copy));
+                    call.data().keys().exportKey(key, new KeyCommandWriter(copy));
                 }
             }
             return append(db, slot, 2, copy.address(), copy.size());

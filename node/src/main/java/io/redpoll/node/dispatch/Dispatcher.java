@@ -139,7 +139,7 @@ public final class Dispatcher implements Runner, ClientLoop {
         var notifier = shared.observers().newNotifier(ready);
         this.invalidator = notifier.invalidator();
         this.timer = new CommandTimer(counters, shared.logs(), shared.monitors(), table);
-        this.access = keyspace.access();
+        this.access = keyspace.openAccess();
         var journaller = new CommandJournaller(shared.journal());
         this.held = new HeldSlots(keyspace.locks(), longCommands);
         this.handoff = new LoopHandoff(longCommands, standbys, held);
@@ -311,7 +311,7 @@ public final class Dispatcher implements Runner, ClientLoop {
             }
         }
         if (prefetchCount >= PREFETCH_KEYS_MIN) {
-            access.touch(prefetchedKeys, prefetchCount);
+            access.prefetch(prefetchedKeys, prefetchCount);
         }
     }
 
@@ -549,7 +549,7 @@ public final class Dispatcher implements Runner, ClientLoop {
             for (int i = 0; i < count; i++) {
                 prefetchedKeys[i] = call.at(positions.at(i));
             }
-            access.touch(prefetchedKeys, count);
+            access.prefetch(prefetchedKeys, count);
         }
     }
 

@@ -104,12 +104,12 @@ final class DispatcherServices implements DispatchControl {
 
     @Override
     public boolean hasRoom(long bytes) {
-        return dispatcher.hasRoom() && access.isWithinLimit(bytes) && isBelowCeiling(bytes);
+        return dispatcher.hasRoom() && access.fitsMaxmemory(bytes) && isBelowCeiling(bytes);
     }
 
     @Override
     public boolean isBelowCeiling(long moreBytes) {
-        return !keyspace.exceeds(keyspace.ceilingBytes(), moreBytes);
+        return !keyspace.wouldExceedCeiling(keyspace.commandCeilingBytes(), moreBytes);
     }
 
     @Override
@@ -149,7 +149,7 @@ final class DispatcherServices implements DispatchControl {
         if (held.holdsAll() && !isTransaction) {
             router.requireNothingFrozen();
         }
-        access.holdsAllLocks(held.holdsAll());
+        access.setHoldsAllLocks(held.holdsAll());
         if (!isTransaction) {
             dispatcher.beginGroup();
         }
@@ -160,7 +160,7 @@ final class DispatcherServices implements DispatchControl {
         } finally {
             script.end();
             timer.leave(entered, null);
-            access.holdsAllLocks(isTransaction && held.holdsAll());
+            access.setHoldsAllLocks(isTransaction && held.holdsAll());
             // The script's changes are already in the journal; the call itself changed nothing.
             access.begin(session.db(), dispatcher.nowMs());
             if (!isTransaction) {
@@ -263,6 +263,6 @@ final class DispatcherServices implements DispatchControl {
 
     private boolean exists(int database, Slice key) {
         access.begin(database, dispatcher.nowMs());
-        return access.keys().encoding(key) != null;
+        return access.keys().encodingName(key) != null;
     }
 }

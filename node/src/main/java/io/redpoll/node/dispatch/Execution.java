@@ -56,7 +56,7 @@ final class Execution implements KeyChangeListener {
     /// The length of the names of the expired keys and fields that the running command has removed.
     private long removedNameBytes;
 
-    /// The [ceiling][Keyspace#ceilingBytes()] of the last transaction or script that began.
+    /// The [ceiling][Keyspace#commandCeilingBytes()] of the last transaction or script that began.
     private long groupCeilingBytes = Long.MAX_VALUE;
 
     /// The size of the data at that time.
@@ -85,7 +85,7 @@ final class Execution implements KeyChangeListener {
         this.waits = waits;
         this.longCommands = longCommands;
         this.counters = counters;
-        access.listen(this);
+        access.setListener(this);
     }
 
     ChangeNotifier notifier() {
@@ -116,7 +116,7 @@ final class Execution implements KeyChangeListener {
     /// Begins a transaction or script. Its commands become one record, and share one limit for their memory.
     void beginGroup() {
         journaller.beginGroup();
-        groupCeilingBytes = keyspace.ceilingBytes();
+        groupCeilingBytes = keyspace.commandCeilingBytes();
         groupBeganBytes = keyspace.usedMemory();
     }
 
@@ -128,7 +128,9 @@ final class Execution implements KeyChangeListener {
             access.refuseIfReplicating(); // skipping the command would leave the replica different
             throw tooLong;
         }
-        if (call.command().has(Flag.GROWS) && keyspace.exceeds(groupCeilingBytes, 0) && !call.isFromServer()) {
+        if (call.command().has(Flag.GROWS)
+                && keyspace.wouldExceedCeiling(groupCeilingBytes, 0)
+                && !call.isFromServer()) {
             throw CommandException.OUT_OF_MEMORY;
         }
         if (call.command().mayAddData && keyspace.usedMemory() - groupBeganBytes > SMALL_GROUP_BYTES_MAX) {
@@ -157,15 +159,15 @@ final class Execution implements KeyChangeListener {
         var session = call.session();
         var command = call.command();
         if (session.options().isImportSource() && !call.isFromServer()) {
-            access.beginImport(session.db());
+            access.beginImportCommand(session.db());
         } else {
-            access.begin(session.db(), session.options().isImportSource() ? Access.BEFORE_ALL : nowMs);
+            access.begin(session.db(), session.options().isImportSource() ? Access.BEFORE_ANY_EXPIRY : nowMs);
         }
-        access.watching(notifier.isNeeded() || waits.isActive());
-        access.reading(command.isRead);
+        access.setReportsChanges(notifier.isNeeded() || waits.isActive());
+        access.setReadCommand(command.isRead);
         removedNameBytes = 0;
-        access.reaping(command.hasKeys() && (state.restrictions() & Admission.STOPS_CHANGES) == 0);
-        access.touching(!session.options().isNoTouch());
+        access.setReadsRemoveExpiredKeys(command.hasKeys() && (state.restrictions() & Admission.STOPS_CHANGES) == 0);
+        access.setMarksKeysUsed(!session.options().isNoTouch());
         invalidator.beginCommand();
         CommandException failure = null;
         hasRun = true;
@@ -200,7 +202,7 @@ final class Execution implements KeyChangeListener {
         } finally {
             isReplyLost = session.replyLimit().endReply(replyStart);
             if (call.count() > LoopLimits.ARGUMENTS_MAX) {
-                access.forgetSources();
+                access.releaseSourceArrays();
             }
         }
         hasRun = true; // even if the commands that it ran were refused
@@ -252,7 +254,7 @@ final class Execution implements KeyChangeListener {
         for (int i = 0; i < positions.count(); i++) {
             var key = call.at(positions.at(i));
             if (isLocked(call.command(), key)) {
-                steps += access.keys().extentForSnapshot(key);
+                steps += access.keys().estimateSnapshotWork(key);
                 call.expect(steps);
             }
         }

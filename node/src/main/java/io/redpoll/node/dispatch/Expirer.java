@@ -101,8 +101,8 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     }
 
     private void run() {
-        var access = keyspace.access();
-        access.listen(this);
+        var access = keyspace.openAccess();
+        access.setListener(this);
         try {
             while (!closed) {
                 long sweptAtNs = time.nowNs();
@@ -153,13 +153,13 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
         try {
             if (active && mayRemove()) {
                 long beganNs = time.nowNs();
-                keyspace.expireCycle(access, clock.nowMs(), this::mayRemove);
+                keyspace.runExpireCycle(access, clock.nowMs(), this::mayRemove);
                 long tookNs = time.nowNs() - beganNs;
                 counters.expiringNs.add(tookNs);
                 latency.recordIfSlow("expire-cycle", tookNs);
                 trim(access);
                 notifier.invalidator().endBatch();
-                return keyspace.isBehind(access) || isBehind();
+                return keyspace.isExpiryBehind(access) || isBehind();
             }
             return false;
         } finally {

@@ -29,14 +29,15 @@ public final class HeldSlots {
     private boolean avoidsSlowCommands;
 
     /// Whether the last attempt to lock failed because this thread must back off: another thread
-    /// [wants][SlotLocks#isWanted()] a lock that this thread holds, or this thread has waited too long.
+    /// [wants][SlotLocks#hasOutOfOrderWaiters()] a lock that this thread holds, or this thread has waited too
+    /// long.
     private boolean mustBackOff;
 
     /// The slot whose lock this thread was waiting for when it backed off.
     private int awaitedSlot;
 
     /// How long a thread without a time limit waits for a lock before it backs off and releases its other locks.
-    private long backOffAfterNs = SlotLocks.PATIENCE_NS;
+    private long backOffAfterNs = SlotLocks.FIRST_LOCK_TIMEOUT_NS;
 
     private int busySlot = Frame.NO_SLOT;
     private int refusedSlot = Frame.NO_SLOT;
@@ -121,7 +122,7 @@ public final class HeldSlots {
                 return false;
             }
             boolean isTooLong = waitsWithoutTimeout && System.nanoTime() - beganNs > backOffAfterNs;
-            if (holdsOthers && (isTooLong || locks.isWanted())) {
+            if (holdsOthers && (isTooLong || locks.hasOutOfOrderWaiters())) {
                 mustBackOff = true;
                 awaitedSlot = slot;
                 return false;
@@ -160,7 +161,7 @@ public final class HeldSlots {
     /// @throws CommandException if a slow command holds one of the locks; this thread then holds none
     public void holdAll() {
         release();
-        backOffAfterNs = SlotLocks.PATIENCE_NS;
+        backOffAfterNs = SlotLocks.FIRST_LOCK_TIMEOUT_NS;
         int slot = 0;
         while (slot < HashSlot.COUNT) {
             if (tryLock(slot, slot > 0)) {
@@ -190,14 +191,14 @@ public final class HeldSlots {
         }
         if (!waitsWithoutTimeout) {
             busySlot = locks.isHeldForLong(awaitedSlot) ? awaitedSlot : Frame.NO_SLOT;
-            return !isAwaitingSlowCommand() && locks.awaitWanting();
+            return !isAwaitingSlowCommand() && locks.yieldToOutOfOrderWaiters();
         }
-        locks.awaitWanting();
+        locks.yieldToOutOfOrderWaiters();
         if (!tryLock(awaitedSlot, false)) {
             return false;
         }
         locks.unlock(awaitedSlot);
-        backOffAfterNs = SlotLocks.doubled(backOffAfterNs);
+        backOffAfterNs = SlotLocks.nextLockTimeoutNs(backOffAfterNs);
         return true;
     }
 
@@ -205,10 +206,10 @@ public final class HeldSlots {
     public void markLongHold() {
         locks = locks.forLongCommands();
         if (singleSlot != NONE) {
-            locks.keepForLong(singleSlot);
+            locks.markHeldForLong(singleSlot);
         }
         for (int i = 0; i < (holdsAllSlots ? HashSlot.COUNT : lockedCount); i++) {
-            locks.keepForLong(holdsAllSlots ? i : slots[i]);
+            locks.markHeldForLong(holdsAllSlots ? i : slots[i]);
         }
     }
 
@@ -280,7 +281,7 @@ public final class HeldSlots {
     /// @return false if a slow command holds one of the locks; this thread then holds none
     boolean tryLockAdded() {
         compact();
-        backOffAfterNs = SlotLocks.PATIENCE_NS;
+        backOffAfterNs = SlotLocks.FIRST_LOCK_TIMEOUT_NS;
         while (lockedCount < slotCount) {
             if (tryLock(slots[lockedCount], lockedCount > 0)) {
                 lockedCount++;

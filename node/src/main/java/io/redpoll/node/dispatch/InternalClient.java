@@ -163,9 +163,9 @@ public final class InternalClient implements AutoCloseable {
         var access = dispatcher.access();
         keyspace.locks().lock(slot);
         try {
-            access.begin(database, Access.BEFORE_ALL);
-            access.reaping(false);
-            access.keys().keysInSlot(slot, UNLINK_KEYS_MAX, (key, type) -> {
+            access.begin(database, Access.BEFORE_ANY_EXPIRY);
+            access.setReadsRemoveExpiredKeys(false);
+            access.keys().visitKeysInSlot(slot, UNLINK_KEYS_MAX, (key, type) -> {
                 if (text.size() - start < UNLINK_BYTES_MAX) {
                     text.bulk(key);
                     count[0]++;

@@ -250,7 +250,7 @@ public final class KeyWaits implements KeyspaceObserver {
 
     @Override
     public void dataReplaced() {
-        retryAll(Keyspace.ALL);
+        retryAll(Keyspace.ALL_DATABASES);
     }
 
     /// Schedules an attempt to serve the clients of a key, on the event loop of the first client. Used if the thread

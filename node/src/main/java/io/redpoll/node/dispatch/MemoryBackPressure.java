@@ -29,7 +29,7 @@ final class MemoryBackPressure {
         if (MemoryCeiling.PROCESS.bytes() == 0) {
             isShort = false;
         } else {
-            evictionLimit.followCeiling(nowMs);
+            evictionLimit.adaptToMemoryCeiling(nowMs);
             isShort = MemoryCeiling.PROCESS.isNearCeiling()
                     || MemoryCeiling.PROCESS.unreservedBytes() < 0
                     || evictionLimit.isFarExceeded();
@@ -43,7 +43,7 @@ final class MemoryBackPressure {
 
     /// Makes the current command start again soon, unless memory has been short for too long.
     void holdBack() {
-        if (shortMs < (evictionLimit.isCache() ? CACHE_WAIT_MS_MAX : WAIT_MS_MAX)) {
+        if (shortMs < (evictionLimit.mayEvictAnyKey() ? CACHE_WAIT_MS_MAX : WAIT_MS_MAX)) {
             throw Route.MEMORY_IS_SHORT;
         }
     }

@@ -332,7 +332,7 @@ final class ScriptDispatcher implements ScriptCalls {
         if (!held.tryLockRemaining(EXTRA_LOCK_NS_MAX)) {
             throw CommandException.SCRIPT_LACKS_LOCKS;
         }
-        access.holdsAllLocks(true); // until the script ends
+        access.setHoldsAllLocks(true); // until the script ends
         if (state.is(ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT)) {
             refusalOfWrites = CommandException.SCRIPT_LACKS_LOCKS;
             throw refusalOfWrites; // another node may have the final copy of some keys

@@ -176,7 +176,7 @@ final class TransactionDispatcher {
         } finally {
             queued.shrink();
             running = false;
-            access.holdsAllLocks(false);
+            access.setHoldsAllLocks(false);
             held.release();
             if (!runsAgain) {
                 watchedKeys.discard(session);
@@ -218,7 +218,7 @@ final class TransactionDispatcher {
         }
         if (needsAllSlots) {
             held.holdAll();
-            access.holdsAllLocks(true);
+            access.setHoldsAllLocks(true);
             router.requireNothingFrozen();
         } else {
             watchedKeys.addSlots(transaction.watcher());
@@ -288,10 +288,10 @@ final class TransactionDispatcher {
         for (int i = 0; i < positions.count() && steps <= Call.STEPS_ON_LOOP_MAX; i++) {
             var key = queuedCall.at(positions.at(i));
             if (!command.has(Flag.FAST) || access.keys().type(key) == Type.STRING) {
-                steps += access.keys().extent(key);
+                steps += access.keys().estimateReadWork(key);
             } else if (command.syntax().takesCount()) {
                 steps += STEPS_PER_ARGUMENT
-                        * elementsVisited(command, queuedCall, access.keys().extent(key));
+                        * elementsVisited(command, queuedCall, access.keys().estimateReadWork(key));
             }
         }
         return steps + repetitions(command, queuedCall) + bytesFilled(command, queuedCall) / BYTES_PER_STEP;

@@ -79,7 +79,7 @@ public final class BitFieldCommands implements Family {
         var key = call.at(1);
         StringCommands.requireMemory(call, reach >>> 3);
         StringCommands.expectLength(call, reach >>> 3);
-        var value = call.bitmaps().writable(key, reach);
+        var value = call.bitmaps().beginEdit(key, reach);
         int mark = call.reply().size();
         int count = 0;
         boolean isChanged = false;
@@ -101,7 +101,7 @@ public final class BitFieldCommands implements Family {
             }
             count++;
         }
-        call.bitmaps().written(key, isChanged);
+        call.bitmaps().endEdit(key, isChanged);
         call.reply().insertArrayHeader(mark, count);
     }
 
@@ -219,7 +219,7 @@ public final class BitFieldCommands implements Family {
 
     private static long number(Slice value, int type, long offset) {
         int bits = Math.abs(type);
-        long field = Bits.field(value.address(), value.length(), offset, bits);
+        long field = Bits.getField(value.address(), value.length(), offset, bits);
         return type < 0 ? field << (64 - bits) >> (64 - bits) : field;
     }
 

@@ -54,7 +54,7 @@ public final class BitmapCommands implements Family {
         }
         StringCommands.requireMemory(call, offset >>> 3);
         StringCommands.expectLength(call, offset >>> 3);
-        call.reply().integer(call.bitmaps().set(call.at(1), offset, (int) bit.toLong()));
+        call.reply().integer(call.bitmaps().setBit(call.at(1), offset, (int) bit.toLong()));
     }
 
     final Command getbit = reads("getbit key offset", FAST)
@@ -110,7 +110,8 @@ public final class BitmapCommands implements Family {
         }
         expect(call, value.length());
         long size = value.length() * 8L / unit;
-        call.reply().integer(Bits.count(value.address(), begin(start, size) * unit, (end(end, size) + 1) * unit));
+        call.reply()
+                .integer(Bits.countSetBits(value.address(), begin(start, size) * unit, (end(end, size) + 1) * unit));
     }
 
     final Command bitpos = reads("bitpos key bit:integer [start [end " + UNIT + "]]")
@@ -142,7 +143,7 @@ public final class BitmapCommands implements Family {
         long size = value.length() * 8L / unit;
         long from = begin(start, size);
         long to = end(end, size);
-        long found = Bits.position(value.address(), bit, from * unit, (to + 1) * unit);
+        long found = Bits.indexOfFirst(value.address(), bit, from * unit, (to + 1) * unit);
         boolean isPastEnd = found < 0 && bit == 0 && !isEndGiven && from <= to;
         call.reply().integer(isPastEnd ? size * unit : found);
     }
@@ -191,10 +192,10 @@ public final class BitmapCommands implements Family {
         var bitmaps = call.bitmaps();
         bitmaps.begin();
         for (int i = 3; i < call.count(); i++) {
-            bitmaps.source(call.at(i));
+            bitmaps.addSource(call.at(i));
         }
-        expect(call, 3L * bitmaps.bytes()); // all strings are read, and the result is written
-        call.reply().integer(bitmaps.combine(operation, call.at(2)));
+        expect(call, 3L * bitmaps.totalSourceBytes()); // all strings are read, and the result is written
+        call.reply().integer(bitmaps.combineSourcesInto(operation, call.at(2)));
     }
 
     private static BitOperation operation(Slice word) {

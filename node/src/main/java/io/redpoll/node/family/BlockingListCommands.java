@@ -56,7 +56,7 @@ public final class BlockingListCommands implements Family {
     }
 
     private static boolean pop(Call call, Slice key, boolean atHead) {
-        if (!call.lists().claim(key)) {
+        if (!call.lists().openForWrite(key)) {
             return false;
         }
         var record = call.journalAs(2);

@@ -59,7 +59,7 @@ public final class BlockingSortedSetCommands implements Family {
 
     private static boolean popOneFrom(Call call, Slice key, boolean max) {
         var set = call.sortedSets();
-        if (!set.claim(key)) {
+        if (!set.openForWrite(key)) {
             return false;
         }
         SortedSetPopCommands.expectPopping(call, set, 1, max);

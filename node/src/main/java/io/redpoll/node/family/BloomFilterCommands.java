@@ -72,7 +72,7 @@ public final class BloomFilterCommands implements Family {
         }
         create(call, layout(parameters), 0);
         journalCreation(call, parameters);
-        call.data().moduleValues().changed(call.at(1), Event.UNPUBLISHED);
+        call.data().moduleValues().reportChange(call.at(1), Event.UNPUBLISHED);
         call.reply().ok();
     }
 
@@ -160,7 +160,7 @@ public final class BloomFilterCommands implements Family {
         }
         if (isCreated || !isNew.isEmpty()) {
             values.setRoot(call.at(1), filter.rootAddress());
-            values.changed(call.at(1), Event.UNPUBLISHED);
+            values.reportChange(call.at(1), Event.UNPUBLISHED);
         }
         return new Additions(accepted, isNew, refusal);
     }
@@ -195,7 +195,7 @@ public final class BloomFilterCommands implements Family {
         if (totalBytes == existingBytes) {
             return;
         }
-        if (!call.mustRun() && !call.data().isWithinLimit(totalBytes)) {
+        if (!call.mustRun() && !call.data().fitsMaxmemory(totalBytes)) {
             throw CommandException.OUT_OF_MEMORY;
         }
         call.expectBytes(totalBytes - existingBytes);
@@ -283,7 +283,7 @@ public final class BloomFilterCommands implements Family {
     }
 
     private static @Nullable BloomFilter readForSearch(Call call) {
-        long root = call.data().moduleValues().readOfType(call.at(1), TYPE);
+        long root = call.data().moduleValues().readIfTypeMatches(call.at(1), TYPE);
         if (root == 0) {
             return null;
         }
@@ -430,7 +430,7 @@ public final class BloomFilterCommands implements Family {
         } else {
             loadBits(call, required(filter), iterator);
         }
-        call.data().moduleValues().changed(call.at(1), Event.UNPUBLISHED);
+        call.data().moduleValues().reportChange(call.at(1), Event.UNPUBLISHED);
         call.reply().ok();
     }
 
@@ -455,7 +455,7 @@ public final class BloomFilterCommands implements Family {
     }
 
     private static @Nullable BloomFilter claim(Call call) {
-        return view(call.data().moduleValues().claim(call.at(1), TYPE));
+        return view(call.data().moduleValues().findForWrite(call.at(1), TYPE));
     }
 
     private static @Nullable BloomFilter view(long root) {

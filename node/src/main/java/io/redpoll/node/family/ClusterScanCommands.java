@@ -177,7 +177,7 @@ public final class ClusterScanCommands implements Family {
     /// Makes room for the names of all keys of a slot, so that the command cannot fail half-way for lack of it.
     private static void reserveRecord(Call call, int slot) {
         var bytes = new long[1];
-        call.keys().keysInSlot(slot, Integer.MAX_VALUE, (key, type) -> bytes[0] += FRAMING_BYTES + key.length());
+        call.keys().visitKeysInSlot(slot, Integer.MAX_VALUE, (key, type) -> bytes[0] += FRAMING_BYTES + key.length());
         bytes[0] += FRAMING_BYTES * Math.ceilDiv(call.keys().countInSlot(slot), KEYS_IN_A_DEL);
         call.expectBytes(bytes[0]);
         call.memory().requireShortRecord(bytes[0]);
@@ -188,14 +188,14 @@ public final class ClusterScanCommands implements Family {
     /// Deletes the keys of one DEL. It copies their names, because a scan must not change the slot, and a replay
     /// discards the record.
     private static void deleteSome(Call call, int slot) {
-        int count = call.keys().keysInSlot(slot, KEYS_IN_A_DEL, (key, type) -> {});
+        int count = call.keys().visitKeysInSlot(slot, KEYS_IN_A_DEL, (key, type) -> {});
         if (count == 0) {
             return;
         }
         var names = new RespWriter(ByteBufAllocator.DEFAULT);
         try {
             names.array(count);
-            call.keys().keysInSlot(slot, count, (key, type) -> names.bulk(key));
+            call.keys().visitKeysInSlot(slot, count, (key, type) -> names.bulk(key));
             var parsed = new Requests();
             new RespReader(RespLimits.INTERNAL).read(names.address(), names.address() + names.size(), parsed, 1);
             var record = call.journalAs(1 + count);

@@ -61,7 +61,7 @@ public final class GeoCommands implements Family {
 
     private static void add(Call call, int from, boolean nx, boolean xx, boolean ch) {
         var set = call.sortedSets();
-        set.claim(call.at(1));
+        set.openForWrite(call.at(1));
         int added = 0;
         int moved = 0;
         for (int i = from; i < call.count(); i += 3) {
@@ -76,7 +76,7 @@ public final class GeoCommands implements Family {
             added += isNew ? 1 : 0;
             moved += isNew ? 0 : 1;
         }
-        set.changed(Event.ZADD);
+        set.finishChanges(Event.ZADD);
         call.reply().integer(ch ? added + moved : added);
     }
 

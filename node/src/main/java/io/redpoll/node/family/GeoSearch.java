@@ -98,7 +98,7 @@ final class GeoSearch {
         this.form = form;
         var set = call.sortedSets();
         var source = call.at(form.source);
-        exists = (form == Form.SEARCH_STORE || form.mayStore()) ? set.claim(source) : set.open(source);
+        exists = (form == Form.SEARCH_STORE || form.mayStore()) ? set.openForWrite(source) : set.open(source);
         if (form == Form.SEARCH_STORE) {
             destination = call.at(1);
         }
@@ -362,7 +362,7 @@ final class GeoSearch {
     /// The results in the wanted order: all of them, or with ANY the first `count`. Their scores are distances,
     /// negative if the farthest comes first.
     private ScoredResult byDistance() {
-        var found = call.sortedSets().result();
+        var found = call.sortedSets().beginResult();
         long[] left = {any ? count : Long.MAX_VALUE};
         try {
             find((member, score, distance) -> {
@@ -394,7 +394,7 @@ final class GeoSearch {
     private long findIn(long cell, int step, GeoShape shape, Places places, long seen) {
         SortedSets set = call.sortedSets();
         long end = GeoHash.firstScore(cell + 1, step);
-        set.walk(set.countScores((double) GeoHash.firstScore(cell, step), false), false);
+        set.beginIteration(set.countScoresBelow((double) GeoHash.firstScore(cell, step), false), false);
         while (set.next()) {
             double score = set.score();
             if (score >= end) {
@@ -438,7 +438,7 @@ final class GeoSearch {
             last = lastWanted(left);
         }
         double limit = last;
-        try (var result = call.sortedSets().result()) {
+        try (var result = call.sortedSets().beginResult()) {
             if (exists) {
                 find((member, score, distance) -> {
                     double order = isDescending ? -distance : distance;

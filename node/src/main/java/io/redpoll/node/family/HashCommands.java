@@ -41,14 +41,14 @@ public final class HashCommands implements Family {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }
         var hash = call.hashes();
-        hash.claim(call.at(1));
+        hash.openForWrite(call.at(1));
         int created = 0;
         for (int i = 2; i < call.count(); i += 2) {
             if (hash.put(call.at(i), call.at(i + 1))) {
                 created++;
             }
         }
-        hash.changed(Event.HSET);
+        hash.finishChanges(Event.HSET);
         return created;
     }
 
@@ -72,11 +72,11 @@ public final class HashCommands implements Family {
     /// Replies with 1, or with 0 if the field existed.
     void hsetnx(Call call) {
         var hash = call.hashes();
-        hash.claim(call.at(1));
+        hash.openForWrite(call.at(1));
         boolean isNew = !hash.has(call.at(2));
         if (isNew) {
             hash.put(call.at(2), call.at(3));
-            hash.changed(Event.HSET);
+            hash.finishChanges(Event.HSET);
         }
         call.reply().integer(isNew ? 1 : 0);
     }
@@ -91,7 +91,7 @@ public final class HashCommands implements Family {
     void hincrby(Call call) {
         long by = call.longAt(3);
         var hash = call.hashes();
-        hash.claim(call.at(1));
+        hash.openForWrite(call.at(1));
         var before = hash.get(call.at(2));
         if (before != null && !before.isLong()) {
             throw CommandException.HASH_VALUE_NOT_AN_INTEGER;
@@ -102,7 +102,7 @@ public final class HashCommands implements Family {
             throw CommandException.OVERFLOW;
         }
         hash.putKeepingExpiry(call.at(2), call.scratch(Long.toString(sum)));
-        hash.changed(Event.HINCRBY);
+        hash.finishChanges(Event.HINCRBY);
         call.reply().integer(sum);
     }
 
@@ -119,13 +119,13 @@ public final class HashCommands implements Family {
         }
         var by = Decimal.parse(Decimal.text(call.at(3)));
         var hash = call.hashes();
-        hash.claim(call.at(1));
+        hash.openForWrite(call.at(1));
         var before = hash.get(call.at(2));
         var sum = Decimal.sum(before == null ? BigDecimal.ZERO : decimal(before), by);
         var text = call.scratch(sum);
         boolean expires = hash.expiresAt(call.at(2)) >= 0;
         hash.putKeepingExpiry(call.at(2), text);
-        hash.changed(Event.HINCRBYFLOAT);
+        hash.finishChanges(Event.HINCRBYFLOAT);
         call.journalAs(expires ? 7 : 4).bulk(expires ? JournalKeywords.HSETEX : JournalKeywords.HSET);
         call.record().bulk(call.at(1));
         if (expires) {
@@ -294,7 +294,7 @@ public final class HashCommands implements Family {
         var hash = call.hashes();
         if (call.count() == 2) {
             if (hash.open(call.at(1))) {
-                hash.random((field, value) -> call.reply().bulk(field));
+                hash.visitRandomField((field, value) -> call.reply().bulk(field));
             } else {
                 call.reply().nil();
             }
@@ -315,7 +315,7 @@ public final class HashCommands implements Family {
             int repeated = RandomCount.repeated(call, count);
             beginFields(call, repeated, withValues);
             for (int i = 0; i < repeated; i++) {
-                hash.random(shown);
+                hash.visitRandomField(shown);
             }
             return;
         }
@@ -330,7 +330,7 @@ public final class HashCommands implements Family {
             try (var drawn = call.setBuilder().begin()) {
                 var draws = new DistinctDraws(drawn, count);
                 while (draws.shouldDraw()) {
-                    hash.random((field, value) -> {
+                    hash.visitRandomField((field, value) -> {
                         if (draws.add(field)) {
                             shown.visit(field, value);
                         }
@@ -415,14 +415,14 @@ public final class HashCommands implements Family {
     /// Replies with the number of fields that were deleted.
     void hdel(Call call) {
         var hash = call.hashes();
-        hash.claim(call.at(1));
+        hash.openForWrite(call.at(1));
         int deleted = 0;
         for (int i = 2; i < call.count(); i++) {
             if (hash.remove(call.at(i))) {
                 deleted++;
             }
         }
-        hash.changed(Event.HDEL);
+        hash.finishChanges(Event.HDEL);
         call.reply().integer(deleted);
     }
 
@@ -435,7 +435,7 @@ public final class HashCommands implements Family {
     /// Replies with an array: for each field its value, or nil.
     void hgetdel(Call call) {
         var hash = call.hashes();
-        hash.claim(call.at(1));
+        hash.openForWrite(call.at(1));
         int first = HashExpiryCommands.firstField(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
         expectValues(call, hash, first);
         call.reply().array(call.count() - first);
@@ -443,6 +443,6 @@ public final class HashCommands implements Family {
             replyValue(call, hash, call.at(i));
             hash.remove(call.at(i));
         }
-        hash.changed(Event.HDEL);
+        hash.finishChanges(Event.HDEL);
     }
 }

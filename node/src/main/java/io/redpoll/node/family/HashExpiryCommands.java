@@ -85,7 +85,7 @@ public final class HashExpiryCommands implements Family {
 
     private static void expireAt(Call call, ExpiryForm form) {
         var hash = call.hashes();
-        hash.claim(call.at(1));
+        hash.openForWrite(call.at(1));
         long at = time(call, call.longAt(2), form);
         int fieldsIndex = afterConditions(call);
         int first = firstField(call, fieldsIndex, CommandException.NUMFIELDS_TO_EXPIRE_NOT_POSITIVE);
@@ -225,7 +225,7 @@ public final class HashExpiryCommands implements Family {
     /// Replies with an array: for each field 1, or -1 if it had no expiry time, or -2 if there is no such field.
     void hpersist(Call call) {
         var hash = call.hashes();
-        hash.claim(call.at(1));
+        hash.openForWrite(call.at(1));
         int first = firstField(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
         reserveCopies(call, first, Strings.NO_EXPIRY);
         call.reply().array(call.count() - first);
@@ -233,7 +233,7 @@ public final class HashExpiryCommands implements Family {
             long current = hash.expiresAt(call.at(i));
             call.reply().integer(hash.persist(call.at(i)) ? 1 : current);
         }
-        hash.changed(Event.HPERSIST);
+        hash.finishChanges(Event.HPERSIST);
     }
 
     final Command hgetex = writes("hgetex key [" + EXPIRY + "|PERSIST]" + FIELDS, FAST)
@@ -246,7 +246,7 @@ public final class HashExpiryCommands implements Family {
     /// fields.
     void hgetex(Call call) {
         var hash = call.hashes();
-        hash.claim(call.at(1));
+        hash.openForWrite(call.at(1));
         var option = call.optionsFrom(2);
         option.next();
         boolean persists = option.is("PERSIST");
@@ -293,7 +293,7 @@ public final class HashExpiryCommands implements Family {
     void hsetex(Call call) {
         var setting = new HsetexArguments(call);
         var hash = call.hashes();
-        boolean exists = hash.claim(call.at(1));
+        boolean exists = hash.openForWrite(call.at(1));
         boolean holds = setting.holds(hash, exists);
         if (holds) {
             setting.apply(hash);
@@ -374,7 +374,7 @@ public final class HashExpiryCommands implements Family {
             if (count == 0) {
                 return;
             }
-            hash.changed(event);
+            hash.finishChanges(event);
             boolean isTimed = atMs != Strings.NO_EXPIRY;
             boolean isCounted = event != Event.HDEL;
             var record = call.journalAs(2 + (isTimed ? 1 : 0) + (isCounted ? 2 : 0) + count);

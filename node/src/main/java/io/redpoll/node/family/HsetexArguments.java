@@ -91,7 +91,7 @@ final class HsetexArguments {
             }
         }
         if (!expires()) {
-            hash.changed(Event.HSET);
+            hash.finishChanges(Event.HSET);
             journalSetting();
             return;
         }
@@ -101,10 +101,10 @@ final class HsetexArguments {
             }
         }
         if (at <= call.nowMs()) {
-            hash.changed(Event.HSET, Event.HDEL);
+            hash.finishChanges(Event.HSET, Event.HDEL);
             journalRemoval();
         } else {
-            hash.changed(Event.HSET, Event.HEXPIRE);
+            hash.finishChanges(Event.HSET, Event.HEXPIRE);
             journalSetting();
         }
     }

@@ -37,7 +37,7 @@ public final class HyperLogLogCommands implements Family {
     void pfadd(Call call) {
         var sketches = call.hyperLogLogs();
         open(call);
-        call.expect(sketches.stepsToRaise(call.count() - 2));
+        call.expect(sketches.stepsToRaiseRegisters(call.count() - 2));
         for (int i = 2; i < call.count(); i++) {
             sketches.add(call.at(i));
         }
@@ -48,7 +48,7 @@ public final class HyperLogLogCommands implements Family {
     private static void open(Call call) {
         call.hyperLogLogs().open(call.at(1));
         if (call.isFromJournal()) {
-            call.hyperLogLogs().useLimitOfJournal();
+            call.hyperLogLogs().useReplaySparseLimit();
         }
     }
 
@@ -79,7 +79,7 @@ public final class HyperLogLogCommands implements Family {
         call.expect((long) STEPS_TO_MERGE * call.count());
         sketches.begin();
         for (int i = 1; i < call.count(); i++) {
-            sketches.gather(call.at(i), false);
+            sketches.addToUnion(call.at(i), false);
         }
         call.reply().integer(sketches.countUnion());
     }
@@ -96,11 +96,11 @@ public final class HyperLogLogCommands implements Family {
         call.expect((long) STEPS_TO_MERGE * call.count());
         sketches.begin();
         for (int i = 1; i < call.count(); i++) {
-            sketches.gather(call.at(i), true);
+            sketches.addToUnion(call.at(i), true);
         }
         open(call);
         call.expect(sketches.stepsToMerge());
-        sketches.merge(call.at(1));
+        sketches.mergeUnionInto(call.at(1));
         journal(call);
         call.reply().ok();
     }
@@ -125,13 +125,13 @@ public final class HyperLogLogCommands implements Family {
             sketches.toDense(key);
             call.reply().array(REGISTERS);
             for (int i = 0; i < REGISTERS; i++) {
-                call.reply().integer(sketches.register(key, i));
+                call.reply().integer(sketches.denseRegister(key, i));
             }
         } else if (word.is("DECODE")) {
             if (isDense) {
                 throw CommandException.error("HLL encoding is not sparse");
             }
-            call.reply().bulk(sketches.decode(key));
+            call.reply().bulk(sketches.describeSparseCodes(key));
         } else if (word.is("ENCODING")) {
             call.reply().simple(isDense ? "dense" : "sparse");
         } else if (word.is("TODENSE")) {

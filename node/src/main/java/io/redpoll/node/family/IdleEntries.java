@@ -41,7 +41,7 @@ final class IdleEntries {
         int limit = (int) (wanted == 0 ? ENTRIES_MAX : Math.min(wanted, ENTRIES_MAX));
         long nowMs = stream.nowMs();
         boolean isAny = isAny(stream, group, minIdleMs);
-        long fromMs = group.deliveredFromMs();
+        long fromMs = group.earliestDeliveryMs();
         nextMs = fromMs == Long.MAX_VALUE ? Math.max(minIdleMs, NONE_PENDING_MS) : fromMs + minIdleMs - nowMs;
         if (!isAny) {
             return;
@@ -55,8 +55,8 @@ final class IdleEntries {
                 continue;
             }
             var id = pending.id();
-            if (stream.has(id)) {
-                found.add(new Idle(id, pending.deliveredMs(), pending.count()));
+            if (stream.hasEntry(id)) {
+                found.add(new Idle(id, pending.deliveredMs(), pending.deliveryCount()));
                 if (found.size() > limit) {
                     found.poll();
                 }
@@ -68,18 +68,18 @@ final class IdleEntries {
     /// its more recent pending entries, so that the next calls need not scan all of them.
     static boolean isAny(Streams stream, StreamGroup group, long minIdleMs) {
         long nowMs = stream.nowMs();
-        if (nowMs - group.deliveredFromMs() < minIdleMs) {
+        if (nowMs - group.earliestDeliveryMs() < minIdleMs) {
             return false;
         }
         long fromMs = Long.MAX_VALUE;
         for (var pending = pending(stream, group); pending.next(); ) {
             if (nowMs - pending.deliveredMs() < minIdleMs) {
                 fromMs = Math.min(fromMs, pending.deliveredMs());
-            } else if (stream.has(pending.id())) {
+            } else if (stream.hasEntry(pending.id())) {
                 return true;
             }
         }
-        StreamGroups.deliveredFrom(group, fromMs);
+        StreamGroups.setEarliestDeliveryMs(group, fromMs);
         return false;
     }
 
@@ -87,7 +87,7 @@ final class IdleEntries {
     /// stream, of which there may be very many.
     private static PendingEntries pending(Streams stream, StreamGroup group) {
         var content = stream.content();
-        return stream.groups().pending(group, content.length() == 0 ? StreamId.MAX : content.first());
+        return stream.groups().pendingFrom(group, content.length() == 0 ? StreamId.MAX : content.firstId());
     }
 
     boolean isEmpty() {

@@ -171,7 +171,7 @@ public final class KeyCommands implements Family {
         }
         call.expectValue(call.at(1), BYTES_COPIED_IN_A_STEP);
         if (call.keys().type(call.at(1)) != Type.STRING) { // the store announces the copy of a string
-            long bytes = call.keys().bytes(call.at(1), Long.MAX_VALUE);
+            long bytes = call.keys().memoryUsageBytes(call.at(1), Long.MAX_VALUE);
             call.memory().reserve(bytes + bytes / 4); // the copy of a tree may be less dense
         }
         boolean copied = (replace || !call.keys().existsIn(database, call.at(2)))

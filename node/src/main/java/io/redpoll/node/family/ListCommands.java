@@ -55,7 +55,7 @@ public final class ListCommands implements Family {
     }
 
     private static void push(Call call, boolean atHead) {
-        call.lists().claim(call.at(1));
+        call.lists().openForWrite(call.at(1));
         pushAll(call, atHead);
     }
 
@@ -64,7 +64,7 @@ public final class ListCommands implements Family {
         for (int i = 2; i < call.count(); i++) {
             list.push(atHead, call.at(i));
         }
-        list.changed(atHead ? Event.LPUSH : Event.RPUSH);
+        list.finishChanges(atHead ? Event.LPUSH : Event.RPUSH);
         call.reply().integer(list.count());
     }
 
@@ -91,7 +91,7 @@ public final class ListCommands implements Family {
     }
 
     private static void pushExisting(Call call, boolean atHead) {
-        if (call.lists().claim(call.at(1))) {
+        if (call.lists().openForWrite(call.at(1))) {
             pushAll(call, atHead);
         } else {
             call.reply().integer(0);
@@ -132,7 +132,7 @@ public final class ListCommands implements Family {
                 throw NOT_POSITIVE;
             }
         }
-        if (!call.lists().claim(call.at(1))) {
+        if (!call.lists().openForWrite(call.at(1))) {
             if (counted) {
                 call.reply().nilArray();
             } else {
@@ -148,10 +148,10 @@ public final class ListCommands implements Family {
     /// Removes an element of the opened list and replies with it.
     static void popOne(Call call, boolean atHead) {
         var list = call.lists();
-        call.expectReply(list.end(atHead).length(), 1);
-        call.reply().bulk(list.end(atHead));
+        call.expectReply(list.peek(atHead).length(), 1);
+        call.reply().bulk(list.peek(atHead));
         list.pop(atHead);
-        list.changed(atHead ? Event.LPOP : Event.RPOP);
+        list.finishChanges(atHead ? Event.LPOP : Event.RPOP);
     }
 
     /// Removes at most `countMax` elements of the opened list and replies with an array of them.
@@ -170,10 +170,10 @@ public final class ListCommands implements Family {
         }
         call.reply().array(count);
         for (int i = 0; i < count; i++) {
-            call.reply().bulk(list.end(atHead));
+            call.reply().bulk(list.peek(atHead));
             list.pop(atHead);
         }
-        list.changed(atHead ? Event.LPOP : Event.RPOP);
+        list.finishChanges(atHead ? Event.LPOP : Event.RPOP);
     }
 
     final Command llen = reads("llen key", FAST)
@@ -226,7 +226,7 @@ public final class ListCommands implements Family {
     /// Replies with OK; an error if there is no such element.
     void lset(Call call) {
         var list = call.lists();
-        if (!list.claim(call.at(1))) {
+        if (!list.openForWrite(call.at(1))) {
             throw NO_SUCH_KEY;
         }
         long index = call.longAt(2);
@@ -238,7 +238,7 @@ public final class ListCommands implements Family {
         if (!list.set(index, call.at(3))) {
             throw INDEX_OUT_OF_RANGE;
         }
-        list.changed(Event.LSET);
+        list.finishChanges(Event.LSET);
         call.reply().ok();
     }
 
@@ -255,7 +255,7 @@ public final class ListCommands implements Family {
             throw SYNTAX;
         }
         var list = call.lists();
-        if (!list.claim(call.at(1))) {
+        if (!list.openForWrite(call.at(1))) {
             call.reply().integer(0);
             return;
         }
@@ -263,7 +263,7 @@ public final class ListCommands implements Family {
         if (!list.insert(behind, call.at(3), call.at(4))) {
             call.reply().integer(-1);
         } else {
-            list.changed(Event.LINSERT);
+            list.finishChanges(Event.LINSERT);
             call.reply().integer(list.count());
         }
     }
@@ -282,10 +282,10 @@ public final class ListCommands implements Family {
             throw CommandException.NOT_A_COUNT;
         }
         var list = call.lists();
-        list.claim(call.at(1));
+        list.openForWrite(call.at(1));
         call.expect(list.count() / ELEMENTS_COMPARED_IN_A_STEP);
         long removed = list.remove(count >= 0, count == 0 ? Long.MAX_VALUE : magnitude(count), call.at(3));
-        list.changed(Event.LREM);
+        list.finishChanges(Event.LREM);
         call.reply().integer(removed);
     }
 
@@ -339,12 +339,12 @@ public final class ListCommands implements Family {
         long start = call.longAt(2);
         long stop = call.longAt(3);
         var list = call.lists();
-        if (list.claim(call.at(1))) {
+        if (list.openForWrite(call.at(1))) {
             long first = first(start, list.count());
             long last = last(stop, list.count());
             call.expect((list.count() - Math.max(0, last - first)) / ELEMENTS_PASSED_IN_A_STEP);
             list.trim(first, last);
-            list.changed(Event.LTRIM);
+            list.finishChanges(Event.LTRIM);
         }
         call.reply().ok();
     }
@@ -382,7 +382,8 @@ public final class ListCommands implements Family {
         int mark = call.reply().size();
         call.lists().open(call.at(1));
         call.expect(call.lists().count() / ELEMENTS_COMPARED_IN_A_STEP);
-        call.lists().find(call.at(2), rank > 0, compared == 0 ? Long.MAX_VALUE : compared, matches::add);
+        call.lists()
+                .visitMatchingIndexes(call.at(2), rank > 0, compared == 0 ? Long.MAX_VALUE : compared, matches::add);
         if (count >= 0) {
             call.reply().insertArrayHeader(mark, matches.count);
         } else if (matches.count == 0) {
@@ -456,10 +457,10 @@ public final class ListCommands implements Family {
     /// Moves an element and replies with it; returns false, without a reply, if there is none.
     static boolean move(Call call, Slice from, Slice to, boolean fromHead, boolean toHead) {
         var list = call.lists();
-        if (!list.claim(from)) {
+        if (!list.openForWrite(from)) {
             return false;
         }
-        call.expectReply(list.end(fromHead).length(), 1);
+        call.expectReply(list.peek(fromHead).length(), 1);
         list.move(from, fromHead, to, toHead, call.reply()::bulk);
         return true;
     }
@@ -510,7 +511,7 @@ public final class ListCommands implements Family {
 
         /// Removes elements from a key and replies with them; returns false, without a reply, if there are none.
         boolean pop(Call call, Slice key) {
-            if (!call.lists().claim(key)) {
+            if (!call.lists().openForWrite(key)) {
                 return false;
             }
             long taken = Math.min(count, call.lists().count());

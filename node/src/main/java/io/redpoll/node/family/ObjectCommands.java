@@ -38,7 +38,7 @@ public final class ObjectCommands implements Family {
 
     /// Replies with Redis's name of the encoding, nil if there is no key.
     void objectEncoding(Call call) {
-        var encoding = call.keys().encoding(call.at(2));
+        var encoding = call.keys().encodingName(call.at(2));
         if (encoding == null) {
             call.reply().nil();
         } else {
@@ -55,7 +55,7 @@ public final class ObjectCommands implements Family {
 
     /// Replies with 1, because values are never shared here; nil if there is no key.
     void objectRefcount(Call call) {
-        replyUnlessMissing(call, call.keys().encoding(call.at(2)) == null ? -1 : 1);
+        replyUnlessMissing(call, call.keys().encodingName(call.at(2)) == null ? -1 : 1);
     }
 
     final Command objectIdletime = reads("object|idletime key")

@@ -52,7 +52,7 @@ public final class ScanCommands implements Family {
 
     /// The type code for a type name. An unknown name gets a code that matches no key.
     static int typeOf(Slice name) {
-        int type = Type.named(name);
+        int type = Type.findByName(name);
         return type == Type.NONE ? UNKNOWN_TYPE : type;
     }
 
@@ -84,7 +84,7 @@ public final class ScanCommands implements Family {
 
     /// Replies with the name; nil if there is no key.
     void randomkey(Call call) {
-        if (!call.keys().random((key, type) -> call.reply().bulk(key))) {
+        if (!call.keys().visitRandomKey((key, type) -> call.reply().bulk(key))) {
             call.reply().nil();
         }
     }

@@ -58,7 +58,7 @@ public final class SetAlgebraCommands implements Family {
     /// Replies with how many members were stored.
     void sinterstore(Call call) {
         try (var result = call.setBuilder().begin()) {
-            intersect(call, 2, call.count() - 2, result::gather);
+            intersect(call, 2, call.count() - 2, result::addAndContinue);
             store(call, result, Event.SINTERSTORE);
         }
     }
@@ -154,7 +154,7 @@ public final class SetAlgebraCommands implements Family {
     /// Replies with how many members were stored.
     void sdiffstore(Call call) {
         try (var result = call.setBuilder().begin()) {
-            subtract(call, 2, result::gather);
+            subtract(call, 2, result::addAndContinue);
             store(call, result, Event.SDIFFSTORE);
         }
     }
@@ -167,7 +167,7 @@ public final class SetAlgebraCommands implements Family {
 
     /// Opens the sets at the given keys. A key of another type causes an error before any reply is written.
     private static ScoredSources sets(Call call, int first, int keys) {
-        var sets = call.sortedSets().sources();
+        var sets = call.sortedSets().beginSources();
         for (int i = 0; i < keys; i++) {
             sets.addSet(call.at(first + i), call.command().isWrite);
         }
@@ -178,10 +178,10 @@ public final class SetAlgebraCommands implements Family {
         var sets = sets(call, first, keys);
         int smallest = 0;
         for (int i = 1; i < keys; i++) {
-            smallest = sets.count(i) < sets.count(smallest) ? i : smallest;
+            smallest = sets.memberCount(i) < sets.memberCount(smallest) ? i : smallest;
         }
-        call.expect((long) keys * sets.count(smallest));
-        sets.walk(smallest);
+        call.expect((long) keys * sets.memberCount(smallest));
+        sets.beginIteration(smallest);
         long bytes = 0;
         while (sets.next()) {
             var member = sets.member();
@@ -200,13 +200,13 @@ public final class SetAlgebraCommands implements Family {
     private static void unite(Call call, int first, SetBuilder result) {
         var sets = sets(call, first, call.count() - first);
         long members = 0;
-        for (int i = 0; i < sets.size(); i++) {
-            members += sets.count(i);
+        for (int i = 0; i < sets.sourceCount(); i++) {
+            members += sets.memberCount(i);
         }
         call.expect(STEPS_TO_UNITE * members);
         long bytes = 0;
-        for (int i = 0; i < sets.size(); i++) {
-            sets.walk(i);
+        for (int i = 0; i < sets.sourceCount(); i++) {
+            sets.beginIteration(i);
             while (sets.next()) {
                 var member = sets.member();
                 bytes += member.length();
@@ -218,7 +218,7 @@ public final class SetAlgebraCommands implements Family {
 
     private static void subtract(Call call, int first, Members result) {
         var sets = sets(call, first, call.count() - first);
-        call.expect((long) sets.size() * sets.count(0));
-        sets.subtract(call::expectBytes, result::visit);
+        call.expect((long) sets.sourceCount() * sets.memberCount(0));
+        sets.visitDifference(call::expectBytes, result::visit);
     }
 }

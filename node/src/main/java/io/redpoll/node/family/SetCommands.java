@@ -39,14 +39,14 @@ public final class SetCommands implements Family {
     /// Replies with how many of the members are new.
     void sadd(Call call) {
         var set = call.sets();
-        set.claim(call.at(1));
+        set.openForWrite(call.at(1));
         int added = 0;
         for (int i = 2; i < call.count(); i++) {
             if (set.add(call.at(i))) {
                 added++;
             }
         }
-        set.changed(Event.SADD);
+        set.finishChanges(Event.SADD);
         call.reply().integer(added);
     }
 
@@ -59,14 +59,14 @@ public final class SetCommands implements Family {
     /// Replies with the number of members that were removed.
     void srem(Call call) {
         var set = call.sets();
-        set.claim(call.at(1));
+        set.openForWrite(call.at(1));
         int removed = 0;
         for (int i = 2; i < call.count(); i++) {
             if (set.remove(call.at(i))) {
                 removed++;
             }
         }
-        set.changed(Event.SREM);
+        set.finishChanges(Event.SREM);
         call.reply().integer(removed);
     }
 
@@ -173,12 +173,12 @@ public final class SetCommands implements Family {
             return;
         }
         if (!call.at(1).sameAs(call.at(2))) {
-            source.claim(call.at(1));
+            source.openForWrite(call.at(1));
             source.remove(member);
-            source.changed(Event.SREM);
-            target.claim(call.at(2));
+            source.finishChanges(Event.SREM);
+            target.openForWrite(call.at(2));
             target.add(member);
-            target.changed(Event.SADD);
+            target.finishChanges(Event.SADD);
         }
         call.reply().integer(1);
     }
@@ -201,18 +201,18 @@ public final class SetCommands implements Family {
             return;
         }
         var set = call.sets();
-        if (!set.claim(call.at(1))) {
+        if (!set.openForWrite(call.at(1))) {
             call.reply().nil();
             return;
         }
-        var member = set.random();
+        var member = set.randomMember();
         call.expectReply(member.length(), 1);
         call.reply().bulk(member);
         call.journalAs(3).bulk(JournalKeywords.SREM);
         call.record().bulk(call.at(1));
         call.record().bulk(member);
         set.remove(member);
-        set.changed(Event.SPOP);
+        set.finishChanges(Event.SPOP);
     }
 
     private static long count(Slice argument) {
@@ -224,7 +224,7 @@ public final class SetCommands implements Family {
 
     private static void popSeveral(Call call, Slice key, long count) {
         var set = call.sets();
-        if (!set.claim(key) || count == 0) {
+        if (!set.openForWrite(key) || count == 0) {
             call.reply().set(0);
             return;
         }
@@ -248,7 +248,7 @@ public final class SetCommands implements Family {
             call.journalAs(2).bulk(JournalKeywords.DEL);
             call.record().bulk(key);
         }
-        set.changed(Event.SPOP);
+        set.finishChanges(Event.SPOP);
     }
 
     /// Copies `wanted` random members, which must be fewer than the set has. All of them are chosen before the first is
@@ -257,7 +257,7 @@ public final class SetCommands implements Family {
         if (wanted <= set.count() / 2) {
             var draws = new DistinctDraws(chosen, wanted);
             while (draws.shouldDraw()) {
-                draws.add(set.random());
+                draws.add(set.randomMember());
             }
             if (draws.isComplete()) {
                 return;
@@ -302,7 +302,7 @@ public final class SetCommands implements Family {
         var set = call.sets();
         if (call.count() == 2) {
             if (set.open(call.at(1))) {
-                call.reply().bulk(set.random());
+                call.reply().bulk(set.randomMember());
             } else {
                 call.reply().nil();
             }
@@ -315,7 +315,7 @@ public final class SetCommands implements Family {
             int shown = RandomCount.repeated(call, count);
             call.reply().array(shown);
             for (int i = 0; i < shown; i++) {
-                call.reply().bulk(set.random());
+                call.reply().bulk(set.randomMember());
             }
         } else {
             distinct(call, set, count);
@@ -329,7 +329,7 @@ public final class SetCommands implements Family {
             try (var drawn = call.setBuilder().begin()) {
                 var draws = new DistinctDraws(drawn, count);
                 while (draws.shouldDraw()) {
-                    var member = set.random();
+                    var member = set.randomMember();
                     if (draws.add(member)) {
                         call.reply().bulk(member);
                     }

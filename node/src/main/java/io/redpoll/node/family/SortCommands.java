@@ -322,13 +322,13 @@ public final class SortCommands implements Family {
                 call.keys().delete(target);
                 return;
             }
-            call.keys().overwrite(target, Type.LIST);
+            call.keys().deleteForOverwrite(target, Type.LIST);
             var list = call.lists();
-            list.claim(target);
+            list.openForWrite(target);
             for (int i = 0; i < values.count(); i++) {
                 list.push(false, values.element(i));
             }
-            list.changed(Event.SORTSTORE);
+            list.finishChanges(Event.SORTSTORE);
         }
     }
 

@@ -79,7 +79,9 @@ final class SortPattern {
         Memory.copy(pattern, 0, name.address(), star);
         Memory.copy(element.address(), name.address() + star, element.length());
         Memory.copy(pattern, star + 1, name.address() + star + element.length(), end - star - 1);
-        call.data().reaping(call.data().mayReadChangeData()); // SORT is a write, but only reads these keys
+        call.data()
+                .setReadsRemoveExpiredKeys(
+                        call.data().mayReadChangeData()); // SORT is a write, but only reads these keys
         return arrow < 0 ? string(call, name) : field(call, name, field);
     }
 

@@ -84,7 +84,7 @@ public final class SortedSetAlgebraCommands implements Family {
         /// Orders the sets from the smallest to the largest, as Redis does, because the order of additions changes the
         /// last digits of a sum.
         private int[] bySize(IntStream numbers) {
-            return numbers.mapToLong(number -> (long) sources.count(number) << Integer.SIZE | number)
+            return numbers.mapToLong(number -> (long) sources.memberCount(number) << Integer.SIZE | number)
                     .sorted()
                     .mapToInt(sized -> (int) sized)
                     .toArray();
@@ -92,8 +92,8 @@ public final class SortedSetAlgebraCommands implements Family {
 
         private long membersLookedAt() {
             return operation == Operation.UNION
-                    ? Arrays.stream(order).mapToLong(sources::count).sum()
-                    : (long) order.length * sources.count(order[0]);
+                    ? Arrays.stream(order).mapToLong(sources::memberCount).sum()
+                    : (long) order.length * sources.memberCount(order[0]);
         }
 
         private static double[] weights(Options options, int keys) {
@@ -125,14 +125,14 @@ public final class SortedSetAlgebraCommands implements Family {
             switch (operation) {
                 case UNION -> union(result);
                 case INTER -> intersect(result);
-                case DIFF -> sources.subtract(call::expectBytes, member -> result.put(member, sources.score()));
+                case DIFF -> sources.visitDifference(call::expectBytes, member -> result.put(member, sources.score()));
             }
             result.sort();
         }
 
         private void union(ScoredResult result) {
             for (int number : order) {
-                sources.walk(number);
+                sources.beginIteration(number);
                 while (sources.next()) {
                     var member = member();
                     double score = weighted(number, sources.score());
@@ -143,7 +143,7 @@ public final class SortedSetAlgebraCommands implements Family {
         }
 
         private void intersect(ScoredResult result) {
-            sources.walk(order[0]);
+            sources.beginIteration(order[0]);
             while (sources.next()) {
                 var member = member();
                 double score = weighted(order[0], sources.score());
@@ -205,7 +205,7 @@ public final class SortedSetAlgebraCommands implements Family {
     }
 
     private static ScoredSources sources(Call call, int firstKey, int keys, boolean isStored) {
-        var sources = call.sortedSets().sources();
+        var sources = call.sortedSets().beginSources();
         for (int i = 0; i < keys; i++) {
             sources.add(call.at(firstKey + i), isStored);
         }
@@ -214,7 +214,7 @@ public final class SortedSetAlgebraCommands implements Family {
 
     private static void show(Call call, Operation operation) {
         var wanted = new AlgebraOptions(call, operation, 1, false);
-        try (var result = call.sortedSets().result()) {
+        try (var result = call.sortedSets().beginResult()) {
             wanted.run(result);
             Score.begin(call, result.count(), wanted.withScores);
             while (result.next()) {
@@ -225,7 +225,7 @@ public final class SortedSetAlgebraCommands implements Family {
 
     private static void store(Call call, Operation operation, Event event) {
         var wanted = new AlgebraOptions(call, operation, 2, true);
-        try (var result = call.sortedSets().result()) {
+        try (var result = call.sortedSets().beginResult()) {
             wanted.run(result);
             call.reply().integer(result.store(call.at(1), event));
         }
@@ -311,12 +311,12 @@ public final class SortedSetAlgebraCommands implements Family {
         long limit = limit(call, keys + 2);
         int smallest = 0;
         for (int i = 1; i < keys; i++) {
-            smallest = sources.count(i) < sources.count(smallest) ? i : smallest;
+            smallest = sources.memberCount(i) < sources.memberCount(smallest) ? i : smallest;
         }
-        call.expect((long) keys * sources.count(smallest));
+        call.expect((long) keys * sources.memberCount(smallest));
         call.expectValue(call.at(2 + smallest), Math.max(1, BYTES_HASHED_IN_A_STEP / keys)); // members may be long
         long count = 0;
-        sources.walk(smallest);
+        sources.beginIteration(smallest);
         while ((limit == 0 || count < limit) && sources.next()) {
             var member = sources.member();
             int i = 0;

@@ -96,7 +96,7 @@ public final class SortedSetCommands implements Family {
 
     private static void addAll(Call call, int flags, int from) {
         var set = call.sortedSets();
-        set.claim(call.at(1));
+        set.openForWrite(call.at(1));
         int added = 0;
         int updated = 0;
         for (int i = from; i < call.count(); i += 2) {
@@ -114,7 +114,7 @@ public final class SortedSetCommands implements Family {
                 set.put(member, score);
             }
         }
-        set.changed(Event.ZADD);
+        set.finishChanges(Event.ZADD);
         call.reply().integer((flags & CH) != 0 ? added + updated : added);
     }
 
@@ -128,7 +128,7 @@ public final class SortedSetCommands implements Family {
 
     private static void increment(Call call, int flags, double by, Slice member) {
         var set = call.sortedSets();
-        set.claim(call.at(1));
+        set.openForWrite(call.at(1));
         double before = set.score(member);
         double after = Double.isNaN(before) ? by : before + by;
         if (Double.isNaN(after)) {
@@ -141,7 +141,7 @@ public final class SortedSetCommands implements Family {
         if (after != before) {
             set.put(member, after);
         }
-        set.changed(Event.ZINCR);
+        set.finishChanges(Event.ZINCR);
         call.reply().real(after);
     }
 
@@ -165,14 +165,14 @@ public final class SortedSetCommands implements Family {
     /// Replies with the number of members that were removed.
     void zrem(Call call) {
         var set = call.sortedSets();
-        set.claim(call.at(1));
+        set.openForWrite(call.at(1));
         int removed = 0;
         for (int i = 2; i < call.count(); i++) {
             if (set.remove(call.at(i))) {
                 removed++;
             }
         }
-        set.changed(Event.ZREM);
+        set.finishChanges(Event.ZREM);
         call.reply().integer(removed);
     }
 

@@ -66,7 +66,7 @@ public final class SortedSetPopCommands implements Family {
             throw NOT_POSITIVE;
         }
         var set = call.sortedSets();
-        set.claim(call.at(1));
+        set.openForWrite(call.at(1));
         int popped = (int) Math.min(count, set.count());
         expectPopping(call, set, popped, max);
         boolean inPairs = isCounted && call.reply().protocol() == 3;
@@ -76,7 +76,7 @@ public final class SortedSetPopCommands implements Family {
 
     static void expectPopping(Call call, SortedSets set, int popped, boolean max) {
         call.expect((long) STEPS_TO_POP * popped);
-        set.walk(max ? set.count() - 1 : 0, max);
+        set.beginIteration(max ? set.count() - 1 : 0, max);
         long bytes = 0;
         for (int i = 0; i < popped && set.next(); i++) {
             bytes += set.member().length();
@@ -89,7 +89,7 @@ public final class SortedSetPopCommands implements Family {
     /// @param inPairs whether each is an array with its score
     static void pop(Call call, SortedSets set, int popped, boolean max, boolean inPairs) {
         long count = set.count();
-        set.walk(max ? count - 1 : 0, max);
+        set.beginIteration(max ? count - 1 : 0, max);
         for (int i = 0; i < popped && set.next(); i++) {
             if (inPairs) {
                 call.reply().array(2);
@@ -98,7 +98,7 @@ public final class SortedSetPopCommands implements Family {
             call.reply().real(set.score());
         }
         set.removeRange(max ? count - popped : 0, popped);
-        set.changed(max ? Event.ZPOPMAX : Event.ZPOPMIN);
+        set.finishChanges(max ? Event.ZPOPMAX : Event.ZPOPMIN);
     }
 
     final Command zmpop = writes("zmpop numkeys key [key ...] MIN|MAX [COUNT count]")
@@ -123,7 +123,7 @@ public final class SortedSetPopCommands implements Family {
     /// reply, if there are none.
     static boolean popFrom(Call call, Slice key, PopOptions wanted) {
         var set = call.sortedSets();
-        if (!set.claim(key)) {
+        if (!set.openForWrite(key)) {
             return false;
         }
         int popped = (int) Math.min(wanted.count, set.count());
@@ -191,7 +191,7 @@ public final class SortedSetPopCommands implements Family {
                 call.reply().nil();
                 return;
             }
-            set.walk(ThreadLocalRandom.current().nextLong(set.count()), false);
+            set.beginIteration(ThreadLocalRandom.current().nextLong(set.count()), false);
             set.next();
             call.reply().bulk(set.member());
             return;
@@ -213,7 +213,7 @@ public final class SortedSetPopCommands implements Family {
         int shown = set.count() == 0 ? 0 : RandomCount.repeated(call, count);
         Score.begin(call, shown, withScores);
         for (long i = 0; i < shown; i++) {
-            set.walk(ThreadLocalRandom.current().nextLong(set.count()), false);
+            set.beginIteration(ThreadLocalRandom.current().nextLong(set.count()), false);
             set.next();
             Score.member(call, set.member(), set.score(), withScores);
         }
@@ -224,7 +224,7 @@ public final class SortedSetPopCommands implements Family {
         var choice = RandomChoice.of(call, set.count(), count);
         Score.begin(call, choice.count(), withScores);
         if (choice.count() > set.count() / FEW_OF) {
-            set.walk(0, false);
+            set.beginIteration(0, false);
             for (int rank = 0; set.next(); rank++) {
                 if (choice.has(rank)) {
                     Score.member(call, set.member(), set.score(), withScores);
@@ -233,7 +233,7 @@ public final class SortedSetPopCommands implements Family {
             return;
         }
         for (int rank = choice.next(0); rank >= 0; rank = choice.next(rank + 1)) {
-            set.walk(rank, false);
+            set.beginIteration(rank, false);
             set.next();
             Score.member(call, set.member(), set.score(), withScores);
         }

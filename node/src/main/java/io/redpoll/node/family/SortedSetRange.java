@@ -113,12 +113,12 @@ final class SortedSetRange {
                 to = Math.min(count - 1, lastRank < 0 ? lastRank + count : lastRank);
             }
             case SCORE -> {
-                from = set.countScores(minScore, minIsOpen);
-                to = set.countScores(maxScore, !maxIsOpen) - 1;
+                from = set.countScoresBelow(minScore, minIsOpen);
+                to = set.countScoresBelow(maxScore, !maxIsOpen) - 1;
             }
             case LEX -> {
-                from = minIsBound ? set.countNames(minName, minIsOpen) : 0;
-                to = (maxIsBound ? set.countNames(maxName, !maxIsOpen) : count) - 1;
+                from = minIsBound ? set.countNamesBefore(minName, minIsOpen) : 0;
+                to = (maxIsBound ? set.countNamesBefore(maxName, !maxIsOpen) : count) - 1;
             }
         }
         if (isEmpty || count == 0 || to < from) {

@@ -102,7 +102,7 @@ public final class SortedSetRangeCommands implements Family {
         wanted.find(call, range);
         call.expect(range.count());
         Score.begin(call, range.count(), wanted.withScores);
-        set.walk(wanted.fromEnd ? range.last() : range.from(), wanted.fromEnd);
+        set.beginIteration(wanted.fromEnd ? range.last() : range.from(), wanted.fromEnd);
         for (long left = range.count(); left > 0 && set.next(); left--) {
             Score.member(call, set, wanted.withScores);
         }
@@ -182,12 +182,12 @@ public final class SortedSetRangeCommands implements Family {
         var wanted = RangeOptions.read(call, 5, new RangeOptions(By.RANK, false), true, false);
         var range = wanted.rangeAt(call, 3);
         var set = call.sortedSets();
-        set.claim(call.at(2));
+        set.openForWrite(call.at(2));
         wanted.find(call, range);
         call.expect(STEPS_TO_STORE * range.count());
         journalRanksIfUndefined(call, "ZRANGESTORE", 2, wanted.by, range);
-        try (var result = set.result()) {
-            set.walk(range.from(), false);
+        try (var result = set.beginResult()) {
+            set.beginIteration(range.from(), false);
             long bytes = 0;
             for (long left = range.count(); left > 0 && set.next(); left--) {
                 bytes += set.member().length();
@@ -262,12 +262,12 @@ public final class SortedSetRangeCommands implements Family {
     private static void remove(Call call, By by, Event event) {
         var range = SortedSetRange.of(by, call.at(2), call.at(3));
         var set = call.sortedSets();
-        set.claim(call.at(1));
+        set.openForWrite(call.at(1));
         range.find(set);
         call.expect(range.count());
         journalRanksIfUndefined(call, "ZREMRANGEBYRANK", 1, by, range);
         set.removeRange(range.from(), range.count());
-        set.changed(event);
+        set.finishChanges(event);
         call.reply().integer(range.count());
     }
 
@@ -275,8 +275,8 @@ public final class SortedSetRangeCommands implements Family {
     /// encoding, which may be another one on a replica or after a restart.
     private static void journalRanksIfUndefined(Call call, String command, int keys, By by, SortedSetRange range) {
         var set = call.sortedSets();
-        set.walk(0, false);
-        if (by != By.LEX || !set.next() || set.countScores(set.score(), true) == set.count()) {
+        set.beginIteration(0, false);
+        if (by != By.LEX || !set.next() || set.countScoresBelow(set.score(), true) == set.count()) {
             return;
         }
         var record = call.journalAs(keys + 3);

@@ -69,16 +69,16 @@ public final class StreamCommands implements Family {
             }
         }
         var stream = call.streams();
-        if (!stream.claim(call.at(1)) && options.makesNoStream()) {
+        if (!stream.openForWrite(call.at(1)) && options.makesNoStream()) {
             call.reply().nil();
             return;
         }
         var producerId = options.hasProducer() ? options.producerId(call) : null;
         if (producerId != null && isOpen && stream.exists()) {
-            var known = stream.producerIds().find(options.producer(call), producerId);
+            var known = stream.producerIds().findEntryId(options.producer(call), producerId);
             if (known != null) {
                 stream.producerIds().countDuplicate();
-                call.reply().bulk(stream.text(known));
+                call.reply().bulk(stream.idText(known));
                 return;
             }
         }
@@ -93,9 +93,9 @@ public final class StreamCommands implements Family {
         }
         stream.append(id, call::at, idAt + 1, pairs);
         long trimmedCount = options.isTrimmed() ? stream.trim(options.trim(stream.limits())) : 0;
-        stream.changed(Event.XADD);
+        stream.finishChanges(Event.XADD);
         if (trimmedCount > 0) {
-            stream.tell(Event.XTRIM);
+            stream.reportEvent(Event.XTRIM);
         }
         if (isOpen || isSeqOpen || options.isApproximate() || options.hasProducer()) {
             journal(call, options, id);
@@ -103,7 +103,7 @@ public final class StreamCommands implements Family {
         if (producerId != null) {
             StreamProducerCommands.add(call, options.producer(call), producerId, id);
         }
-        call.reply().bulk(stream.text(id));
+        call.reply().bulk(stream.idText(id));
     }
 
     /// Refuses IDMP with an explicit id, because such an entry cannot be added twice anyway. Commands from other
@@ -149,7 +149,7 @@ public final class StreamCommands implements Family {
     }
 
     private static StreamId lastId(Streams stream) {
-        return stream.exists() ? stream.content().last() : StreamId.MIN;
+        return stream.exists() ? stream.content().lastId() : StreamId.MIN;
     }
 
     private static void journal(Call call, StreamTrimOptions options, StreamId id) {
@@ -158,7 +158,7 @@ public final class StreamCommands implements Family {
         record.bulk(JournalKeywords.XADD);
         record.bulk(call.at(1));
         options.write(record, call.streams().content().length());
-        record.bulk(call.streams().text(id));
+        record.bulk(call.streams().idText(id));
         for (int i = idAt + 1; i < call.count(); i++) {
             record.bulk(call.at(i));
         }
@@ -176,11 +176,11 @@ public final class StreamCommands implements Family {
     void xtrim(Call call) {
         var options = StreamTrimOptions.read(call, false);
         var stream = call.streams();
-        if (stream.claim(call.at(1))) {
+        if (stream.openForWrite(call.at(1))) {
             options.expectTrim(call);
         }
         long trimmedCount = stream.trim(options.trim(stream.limits()));
-        stream.changed(Event.XTRIM);
+        stream.finishChanges(Event.XTRIM);
         if (trimmedCount > 0 && options.isApproximate()) {
             var record = call.journalAs(2 + options.words());
             record.bulk(JournalKeywords.XTRIM);
@@ -254,7 +254,7 @@ public final class StreamCommands implements Family {
     /// Replies with the number of entries that were deleted.
     void xdel(Call call) {
         var stream = call.streams();
-        if (!stream.claim(call.at(1))) {
+        if (!stream.openForWrite(call.at(1))) {
             call.reply().integer(0);
             return;
         }
@@ -266,7 +266,7 @@ public final class StreamCommands implements Family {
                 deleted++;
             }
         }
-        stream.changed(Event.XDEL);
+        stream.finishChanges(Event.XDEL);
         call.reply().integer(deleted);
     }
 
@@ -290,7 +290,7 @@ public final class StreamCommands implements Family {
     void xdelex(Call call) {
         var asked = Deletion.read(call, 2);
         var stream = call.streams();
-        boolean exists = stream.claim(call.at(1));
+        boolean exists = stream.openForWrite(call.at(1));
         if (exists && asked.references != References.KEEP) {
             StreamTrimOptions.expectLookups(call, asked.ids.length);
         } else if (exists) {
@@ -300,20 +300,20 @@ public final class StreamCommands implements Family {
         for (var id : asked.ids) {
             call.reply().integer(exists ? delete(stream, id, asked.references) : -1);
         }
-        stream.changed(Event.XDEL);
+        stream.finishChanges(Event.XDEL);
     }
 
     /// Deletes an entry; −1 if there is none, 1 if it was deleted, 2 if a group still refers to it.
     static int delete(Streams stream, StreamId id, References references) {
-        if (!stream.has(id)) {
+        if (!stream.hasEntry(id)) {
             return -1;
         }
-        if (references == References.ACKNOWLEDGED && stream.groups().isReferred(id)) {
+        if (references == References.ACKNOWLEDGED && stream.groups().isNeededByAnyGroup(id)) {
             return 2;
         }
         stream.delete(id);
         if (references == References.DELETE) {
-            stream.groups().forget(id.ms(), id.seq());
+            stream.groups().acknowledgeInAllGroups(id.ms(), id.seq());
         }
         return 1;
     }
@@ -397,27 +397,27 @@ public final class StreamCommands implements Family {
             }
         }
         var stream = call.streams();
-        if (!stream.claim(call.at(1))) {
+        if (!stream.openForWrite(call.at(1))) {
             throw CommandException.NO_SUCH_KEY;
         }
         var content = stream.content();
-        if (id.isBefore(content.deleted()) && !call.isFromServer()) { // former versions accepted it
+        if (id.isBefore(content.maxDeletedId()) && !call.isFromServer()) { // former versions accepted it
             throw CommandException.SETID_BEFORE_PRESENT_DELETED;
         }
         if (content.length() > 0) {
-            if (id.isBefore(stream.lastEntry())) {
+            if (id.isBefore(stream.lastEntryId())) {
                 throw CommandException.SETID_BEFORE_LAST;
             }
             if (added >= 0 && added < content.length()) {
                 throw CommandException.SETID_ADDED_TOO_FEW;
             }
         }
-        call.expect(content.groups());
-        stream.set(
+        call.expect(content.groupCount());
+        stream.setMetadata(
                 id,
-                added >= 0 ? added : content.added(),
-                deleted == null || deleted.equals(StreamId.MIN) ? content.deleted() : deleted);
-        stream.changed(Event.XSETID);
+                added >= 0 ? added : content.entriesAdded(),
+                deleted == null || deleted.equals(StreamId.MIN) ? content.maxDeletedId() : deleted);
+        stream.finishChanges(Event.XSETID);
         call.reply().ok();
     }
 }

@@ -60,7 +60,7 @@ final class StreamDelivery {
     ///
     /// @throws CommandException if there is no memory for a new consumer
     static void requireConsumer(Call call, StreamGroup group, Slice name) {
-        if (group.consumer(name) == null) {
+        if (group.findConsumer(name) == null) {
             call.requireMemory(name.length());
         }
     }
@@ -101,13 +101,13 @@ final class StreamDelivery {
     StreamConsumer consumer() {
         var known = consumer;
         if (known == null) {
-            known = group.consumer(name);
+            known = group.findConsumer(name);
             if (known == null) {
                 known = stream.groups().createConsumer(group, name, nowMs);
                 isNew = true;
             }
             consumer = known;
-            known.seen(nowMs);
+            known.setSeenMs(nowMs);
         }
         return known;
     }
@@ -149,8 +149,8 @@ final class StreamDelivery {
             entry.next();
             replyWithDelivery(entry, nowMs - pending.deliveredMs(), pending.count());
             var id = pending.id();
-            stream.groups().deliver(group, reader, id.ms(), id.seq(), nowMs, pending.count() + 1);
-            reader.active(nowMs);
+            stream.groups().recordDelivery(group, reader, id.ms(), id.seq(), nowMs, pending.count() + 1);
+            reader.setActiveMs(nowMs);
             journalClaim(id, nowMs, pending.count() + 1);
             claimed++;
         }
@@ -169,7 +169,7 @@ final class StreamDelivery {
 
     /// Whether there are entries that the group has not received yet.
     boolean hasNew() {
-        var last = group.last();
+        var last = group.lastDeliveredId();
         return !last.equals(StreamId.MAX)
                 && stream.entries(last.next(), StreamId.MAX).next();
     }
@@ -178,9 +178,9 @@ final class StreamDelivery {
     private int addNew(long count, boolean noAck, boolean showsDelivery) {
         var reader = consumer();
         if (!noAck) {
-            reader.active(nowMs);
+            reader.setActiveMs(nowMs);
         }
-        var from = group.last().next();
+        var from = group.lastDeliveredId().next();
         int shown = 0;
         var entries = stream.entries(from, StreamId.MAX);
         while ((count == 0 || shown < count) && entries.next() && tryReserveNext(shown)) {
@@ -189,9 +189,9 @@ final class StreamDelivery {
             } else {
                 StreamIds.reply(call.reply(), entries);
             }
-            stream.groups().advance(group, entries.ms(), entries.seq());
+            stream.groups().advanceReadPosition(group, entries.ms(), entries.seq());
             if (!noAck) {
-                stream.groups().deliver(group, reader, entries.ms(), entries.seq(), nowMs, 1);
+                stream.groups().recordDelivery(group, reader, entries.ms(), entries.seq(), nowMs, 1);
             }
             shown++;
         }
@@ -227,7 +227,7 @@ final class StreamDelivery {
         var reply = call.reply();
         int mark = reply.size();
         int shown = 0;
-        var pending = stream.groups().pending(reader, after.equals(StreamId.MAX) ? after : after.next());
+        var pending = stream.groups().pendingFrom(reader, after.equals(StreamId.MAX) ? after : after.next());
         while (!after.equals(StreamId.MAX)
                 && (count == 0 || shown < count)
                 && pending.next()
@@ -236,7 +236,7 @@ final class StreamDelivery {
             if (entry.next()) {
                 StreamIds.reply(reply, entry);
                 stream.groups().deliverAgain(group, pending, nowMs);
-                journalClaim(pending.idText(), nowMs, pending.count());
+                journalClaim(pending.idText(), nowMs, pending.deliveryCount());
             } else {
                 reply.array(2);
                 reply.bulk(pending.idText());
@@ -256,9 +256,9 @@ final class StreamDelivery {
     /// Marks the stream as changed, with a keyspace event only if the consumer is new. Must be called last.
     void end() {
         if (isNew) {
-            stream.changed(Event.XGROUP_CREATECONSUMER);
+            stream.finishChanges(Event.XGROUP_CREATECONSUMER);
         } else {
-            stream.changedSilently();
+            stream.finishChangesSilently();
         }
     }
 
@@ -278,9 +278,9 @@ final class StreamDelivery {
         record.bulk("SETID");
         record.bulk(key);
         record.bulk(group.name());
-        record.bulk(stream.text(group.last()));
+        record.bulk(stream.idText(group.lastDeliveredId()));
         record.bulk("ENTRIESREAD");
-        record.bulk(group.read());
+        record.bulk(group.entriesRead());
     }
 
     /// Journals that an entry is pending for the consumer. If the entry was deleted, the record removes it from the
@@ -293,7 +293,7 @@ final class StreamDelivery {
 
     /// Like [#journalClaim(Slice, long, long)].
     void journalClaim(StreamId id, long deliveredMs, long count) {
-        journalClaim(stream.text(id), deliveredMs, count);
+        journalClaim(stream.idText(id), deliveredMs, count);
     }
 
     private RespWriter beginClaim(int ids) {
@@ -314,6 +314,6 @@ final class StreamDelivery {
         record.bulk("FORCE");
         record.bulk("JUSTID");
         record.bulk("LASTID");
-        record.bulk(stream.text(group.last()));
+        record.bulk(stream.idText(group.lastDeliveredId()));
     }
 }

@@ -44,7 +44,7 @@ public final class StreamGroupCommands implements Family {
     /// with the actual id in place of `$`.
     void xgroupCreate(Call call) {
         boolean makesStream = false;
-        long read = StreamGroup.UNKNOWN;
+        long read = StreamGroup.ENTRIES_READ_UNKNOWN;
         var options = call.optionsFrom(5);
         while (options.next()) {
             if (options.is("MKSTREAM")) {
@@ -56,25 +56,25 @@ public final class StreamGroupCommands implements Family {
             }
         }
         var stream = call.streams();
-        if (!stream.claim(call.at(2)) && !makesStream) {
+        if (!stream.openForWrite(call.at(2)) && !makesStream) {
             throw CommandException.XGROUP_WITHOUT_KEY;
         }
         var last = lastId(call, stream);
-        if (stream.exists() && stream.content().group(call.at(3)) != null) {
+        if (stream.exists() && stream.content().findGroup(call.at(3)) != null) {
             throw CommandException.BUSY_GROUP;
         }
         if (!stream.exists()) {
             stream.create();
         }
         stream.groups().create(call.at(3), last, read);
-        stream.changed(Event.XGROUP_CREATE);
+        stream.finishChanges(Event.XGROUP_CREATE);
         if (call.at(4).is("$")) {
             var record = call.journalAs(8);
             record.bulk(JournalKeywords.XGROUP);
             record.bulk("CREATE");
             record.bulk(call.at(2));
             record.bulk(call.at(3));
-            record.bulk(stream.text(last));
+            record.bulk(stream.idText(last));
             record.bulk("MKSTREAM");
             record.bulk("ENTRIESREAD");
             record.bulk(read);
@@ -83,7 +83,7 @@ public final class StreamGroupCommands implements Family {
     }
 
     private static long entriesRead(long given) {
-        if (given < StreamGroup.UNKNOWN) {
+        if (given < StreamGroup.ENTRIES_READ_UNKNOWN) {
             throw CommandException.NEGATIVE_ENTRIES_READ;
         }
         return given;
@@ -97,7 +97,7 @@ public final class StreamGroupCommands implements Family {
 
     private static StreamId lastId(Call call, Streams stream) {
         if (call.at(4).is("$")) {
-            return stream.exists() ? stream.content().last() : StreamId.MIN;
+            return stream.exists() ? stream.content().lastId() : StreamId.MIN;
         }
         return StreamIds.parse(call.at(4), 0);
     }
@@ -109,7 +109,7 @@ public final class StreamGroupCommands implements Family {
 
     /// Replies with OK. Journalled with the id in place of `$`.
     void xgroupSetid(Call call) {
-        long read = StreamGroup.UNKNOWN;
+        long read = StreamGroup.ENTRIES_READ_UNKNOWN;
         var options = call.optionsFrom(5);
         while (options.next()) {
             if (!options.is("ENTRIESREAD") || !options.has(1)) {
@@ -122,15 +122,15 @@ public final class StreamGroupCommands implements Family {
         var id = call.at(4);
         // As in Redis, `-` and `+` are allowed for SETID, but not for CREATE.
         var last = id.is("-") || id.is("+") ? StreamIds.from(id) : lastId(call, stream);
-        stream.groups().set(group, last, read);
-        stream.changed(Event.XGROUP_SETID);
+        stream.groups().setReadPosition(group, last, read);
+        stream.finishChanges(Event.XGROUP_SETID);
         if (call.at(4).is("$")) {
             var record = call.journalAs(7);
             record.bulk(JournalKeywords.XGROUP);
             record.bulk("SETID");
             record.bulk(call.at(2));
             record.bulk(call.at(3));
-            record.bulk(stream.text(last));
+            record.bulk(stream.idText(last));
             record.bulk("ENTRIESREAD");
             record.bulk(read);
         }
@@ -138,10 +138,10 @@ public final class StreamGroupCommands implements Family {
     }
 
     private static StreamGroup claimGroup(Call call, Streams stream) {
-        if (!stream.claim(call.at(2))) {
+        if (!stream.openForWrite(call.at(2))) {
             throw CommandException.XGROUP_WITHOUT_KEY;
         }
-        var group = stream.content().group(call.at(3));
+        var group = stream.content().findGroup(call.at(3));
         if (group == null) {
             throw CommandException.noGroup(call.at(2).toString(), call.at(3).toString());
         }
@@ -157,14 +157,14 @@ public final class StreamGroupCommands implements Family {
     /// Replies with 1, or 0 if there is no such group.
     void xgroupDestroy(Call call) {
         var stream = call.streams();
-        if (!stream.claim(call.at(2))) {
+        if (!stream.openForWrite(call.at(2))) {
             throw CommandException.XGROUP_WITHOUT_KEY;
         }
-        var group = stream.content().group(call.at(3));
+        var group = stream.content().findGroup(call.at(3));
         if (group != null) {
-            call.expect(group.pendingCount() + group.consumers());
+            call.expect(group.pendingCount() + group.consumerCount());
             stream.groups().destroy(group);
-            stream.changed(Event.XGROUP_DESTROY);
+            stream.finishChanges(Event.XGROUP_DESTROY);
         }
         call.reply().integer(group == null ? 0 : 1);
     }
@@ -179,10 +179,10 @@ public final class StreamGroupCommands implements Family {
     void xgroupCreateconsumer(Call call) {
         var stream = call.streams();
         var group = claimGroup(call, stream);
-        boolean isNew = group.consumer(call.at(4)) == null;
+        boolean isNew = group.findConsumer(call.at(4)) == null;
         if (isNew) {
             stream.groups().createConsumer(group, call.at(4), stream.nowMs());
-            stream.changed(Event.XGROUP_CREATECONSUMER);
+            stream.finishChanges(Event.XGROUP_CREATECONSUMER);
         }
         call.reply().integer(isNew ? 1 : 0);
     }
@@ -197,13 +197,13 @@ public final class StreamGroupCommands implements Family {
     void xgroupDelconsumer(Call call) {
         var stream = call.streams();
         var group = claimGroup(call, stream);
-        var consumer = group.consumer(call.at(4));
+        var consumer = group.findConsumer(call.at(4));
         long pending = 0;
         if (consumer != null) {
             pending = consumer.pendingCount();
             call.expect(pending);
             stream.groups().deleteConsumer(group, consumer);
-            stream.changed(Event.XGROUP_DELCONSUMER);
+            stream.finishChanges(Event.XGROUP_DELCONSUMER);
         }
         call.reply().integer(pending);
     }
@@ -221,7 +221,7 @@ public final class StreamGroupCommands implements Family {
     /// Replies with how many of the entries were pending.
     void xack(Call call) {
         var stream = call.streams();
-        var group = stream.claim(call.at(1)) ? stream.content().group(call.at(2)) : null;
+        var group = stream.openForWrite(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
         if (group == null) {
             call.reply().integer(0);
             return;
@@ -232,7 +232,7 @@ public final class StreamGroupCommands implements Family {
                 acknowledged++;
             }
         }
-        stream.changedSilently();
+        stream.finishChangesSilently();
         call.reply().integer(acknowledged);
     }
 
@@ -247,7 +247,7 @@ public final class StreamGroupCommands implements Family {
     void xackdel(Call call) {
         var asked = StreamCommands.Deletion.read(call, 3);
         var stream = call.streams();
-        var group = stream.claim(call.at(1)) ? stream.content().group(call.at(2)) : null;
+        var group = stream.openForWrite(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
         if (group != null) {
             StreamTrimOptions.expectLookups(call, asked.ids().length);
         }
@@ -263,9 +263,9 @@ public final class StreamGroupCommands implements Family {
             call.reply().integer(result);
         }
         if (isDeleted) {
-            stream.changed(Event.XDEL);
+            stream.finishChanges(Event.XDEL);
         } else {
-            stream.changedSilently();
+            stream.finishChangesSilently();
         }
     }
 }

@@ -133,9 +133,9 @@ final class StreamIds {
     /// written.
     static void replyParts(RespWriter reply, StreamEntries entry) {
         reply.bulk(entry.idText());
-        reply.array(2 * entry.fields());
+        reply.array(2 * entry.fieldCount());
         while (entry.nextField()) {
-            reply.bulk(entry.field());
+            reply.bulk(entry.fieldName());
             reply.bulk(entry.value());
         }
     }

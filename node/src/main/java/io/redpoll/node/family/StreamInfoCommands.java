@@ -65,14 +65,14 @@ public final class StreamInfoCommands implements Family {
         reply.bulk("length");
         reply.integer(content.length());
         reply.bulk("radix-tree-keys");
-        reply.integer(content.chunks());
+        reply.integer(content.chunkCount());
         reply.bulk("radix-tree-nodes");
-        reply.integer(content.chunks() + 1); // as many as Redis has for one chunk; here, there is no such tree
-        replyId(reply, "last-generated-id", stream, content.last());
-        replyId(reply, "max-deleted-entry-id", stream, content.deleted());
+        reply.integer(content.chunkCount() + 1); // as many as Redis has for one chunk; here, there is no such tree
+        replyId(reply, "last-generated-id", stream, content.lastId());
+        replyId(reply, "max-deleted-entry-id", stream, content.maxDeletedId());
         reply.bulk("entries-added");
-        reply.integer(content.added());
-        replyId(reply, "recorded-first-entry-id", stream, content.first());
+        reply.integer(content.entriesAdded());
+        replyId(reply, "recorded-first-entry-id", stream, content.firstId());
         if (producers != null) {
             call.expect(producers.count());
             replyProducers(reply, producers);
@@ -83,7 +83,7 @@ public final class StreamInfoCommands implements Family {
             replyGroups(call, stream, content, count);
         } else {
             reply.bulk("groups");
-            reply.integer(content.groups());
+            reply.integer(content.groupCount());
             reply.bulk("first-entry");
             replyOne(reply, stream.entries(StreamId.MIN, StreamId.MAX));
             reply.bulk("last-entry");
@@ -101,22 +101,22 @@ public final class StreamInfoCommands implements Family {
 
     private static void replyId(RespWriter reply, String name, Streams stream, StreamId id) {
         reply.bulk(name);
-        reply.bulk(stream.text(id));
+        reply.bulk(stream.idText(id));
     }
 
     private static void replyProducers(RespWriter reply, StreamProducers producers) {
         reply.bulk("idmp-duration");
-        reply.integer(producers.seconds());
+        reply.integer(producers.retentionSeconds());
         reply.bulk("idmp-maxsize");
         reply.integer(producers.idsMax());
         reply.bulk("pids-tracked");
         reply.integer(producers.count());
         reply.bulk("iids-tracked");
-        reply.integer(producers.ids());
+        reply.integer(producers.idCount());
         reply.bulk("iids-added");
-        reply.integer(producers.added());
+        reply.integer(producers.idsAdded());
         reply.bulk("iids-duplicates");
-        reply.integer(producers.duplicates());
+        reply.integer(producers.duplicateCount());
     }
 
     private static void replyOne(RespWriter reply, StreamEntries entries) {
@@ -130,25 +130,26 @@ public final class StreamInfoCommands implements Family {
     private static void replyGroups(Call call, Streams stream, StreamContent content, long count) {
         var reply = call.reply();
         reply.bulk("groups");
-        reply.array(content.groups());
+        reply.array(content.groupCount());
         long steps = 0;
-        for (int i = 0; i < content.groups(); i++) {
+        for (int i = 0; i < content.groupCount(); i++) {
             var group = content.group(i);
-            long shownMax = count == 0 ? Long.MAX_VALUE : Math.min(count, Integer.MAX_VALUE) * (1L + group.consumers());
-            steps += 1L + group.consumers() + Math.min(shownMax, 2 * group.pendingCount());
+            long shownMax =
+                    count == 0 ? Long.MAX_VALUE : Math.min(count, Integer.MAX_VALUE) * (1L + group.consumerCount());
+            steps += 1L + group.consumerCount() + Math.min(shownMax, 2 * group.pendingCount());
             call.expect(steps);
             reply.map(7);
             reply.bulk("name");
             reply.bulk(group.name());
-            replyId(reply, "last-delivered-id", stream, group.last());
+            replyId(reply, "last-delivered-id", stream, group.lastDeliveredId());
             replyRead(reply, content, group);
             reply.bulk("pel-count");
             reply.integer(group.pendingCount());
             reply.bulk("pending");
-            replyPending(reply, group.pending(), count, true);
+            replyPending(reply, group.pendingEntries(), count, true);
             reply.bulk("consumers");
-            reply.array(group.consumers());
-            for (int c = 0; c < group.consumers(); c++) {
+            reply.array(group.consumerCount());
+            for (int c = 0; c < group.consumerCount(); c++) {
                 replyConsumer(reply, group.consumer(c), count);
             }
         }
@@ -165,7 +166,7 @@ public final class StreamInfoCommands implements Family {
         reply.bulk("pel-count");
         reply.integer(consumer.pendingCount());
         reply.bulk("pending");
-        replyPending(reply, consumer.pending(), count, false);
+        replyPending(reply, consumer.pendingEntries(), count, false);
     }
 
     private static void replyPending(RespWriter reply, PendingEntries pending, long count, boolean withConsumer) {
@@ -175,10 +176,10 @@ public final class StreamInfoCommands implements Family {
             reply.array(withConsumer ? 4 : 3);
             reply.bulk(pending.idText());
             if (withConsumer) {
-                reply.bulk(pending.consumer());
+                reply.bulk(pending.consumerName());
             }
             reply.integer(pending.deliveredMs());
-            reply.integer(pending.count());
+            reply.integer(pending.deliveryCount());
             shown++;
         }
         reply.insertArrayHeader(mark, shown);
@@ -186,13 +187,13 @@ public final class StreamInfoCommands implements Family {
 
     private static void replyRead(RespWriter reply, StreamContent content, StreamGroup group) {
         reply.bulk("entries-read");
-        replyUnlessUnknown(reply, group.read());
+        replyUnlessUnknown(reply, group.entriesRead());
         reply.bulk("lag");
         replyUnlessUnknown(reply, content.lag(group));
     }
 
     private static void replyUnlessUnknown(RespWriter reply, long number) {
-        if (number == StreamGroup.UNKNOWN) {
+        if (number == StreamGroup.ENTRIES_READ_UNKNOWN) {
             reply.nil();
         } else {
             reply.integer(number);
@@ -208,19 +209,19 @@ public final class StreamInfoCommands implements Family {
     void xinfoGroups(Call call) {
         var stream = open(call);
         var content = stream.content();
-        call.expect(content.groups());
+        call.expect(content.groupCount());
         var reply = call.reply();
-        reply.array(content.groups());
-        for (int i = 0; i < content.groups(); i++) {
+        reply.array(content.groupCount());
+        for (int i = 0; i < content.groupCount(); i++) {
             var group = content.group(i);
             reply.map(6);
             reply.bulk("name");
             reply.bulk(group.name());
             reply.bulk("consumers");
-            reply.integer(group.consumers());
+            reply.integer(group.consumerCount());
             reply.bulk("pending");
             reply.integer(group.pendingCount());
-            replyId(reply, "last-delivered-id", stream, group.last());
+            replyId(reply, "last-delivered-id", stream, group.lastDeliveredId());
             replyRead(reply, content, group);
         }
     }
@@ -234,14 +235,14 @@ public final class StreamInfoCommands implements Family {
     /// Replies with an array of maps; times are milliseconds, `inactive` is −1 for a consumer that never received an
     /// entry.
     void xinfoConsumers(Call call) {
-        var group = open(call).content().group(call.at(3));
+        var group = open(call).content().findGroup(call.at(3));
         if (group == null) {
             throw CommandException.noGroup(call.at(2).toString(), call.at(3).toString());
         }
-        call.expect(group.consumers());
+        call.expect(group.consumerCount());
         var reply = call.reply();
-        reply.array(group.consumers());
-        for (int i = 0; i < group.consumers(); i++) {
+        reply.array(group.consumerCount());
+        for (int i = 0; i < group.consumerCount(); i++) {
             var consumer = group.consumer(i);
             reply.map(4);
             reply.bulk("name");

@@ -56,20 +56,20 @@ public final class StreamPendingCommands implements Family {
         var from = isRange ? StreamIds.from(call.at(at)) : StreamId.MIN;
         var to = isRange ? StreamIds.to(call.at(at + 1)) : StreamId.MAX;
         var stream = call.streams();
-        var group = stream.open(call.at(1)) ? stream.content().group(call.at(2)) : null;
+        var group = stream.open(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
         if (group == null) {
             throw noKeyOrGroup(call);
         }
         if (isRange) {
             var name = at + 3 < call.count() ? call.at(at + 3) : null;
-            var consumer = name == null ? null : group.consumer(name);
+            var consumer = name == null ? null : group.findConsumer(name);
             if (name != null && consumer == null) {
                 call.reply().array(0);
                 return;
             }
             var pending = consumer == null
-                    ? stream.groups().pending(group, from)
-                    : stream.groups().pending(consumer, from);
+                    ? stream.groups().pendingFrom(group, from)
+                    : stream.groups().pendingFrom(consumer, from);
             long nowMs = call.nowMs();
             int mark = call.reply().size();
             int shown = 0;
@@ -81,14 +81,14 @@ public final class StreamPendingCommands implements Family {
                 }
                 call.reply().array(4);
                 call.reply().bulk(pending.idText());
-                call.reply().bulk(pending.consumer());
+                call.reply().bulk(pending.consumerName());
                 call.reply().integer(idleMs);
-                call.reply().integer(pending.count());
+                call.reply().integer(pending.deliveryCount());
                 shown++;
             }
             call.reply().insertArrayHeader(mark, shown);
         } else {
-            call.expect(group.consumers());
+            call.expect(group.consumerCount());
             summary(call.reply(), stream, group);
         }
     }
@@ -106,13 +106,13 @@ public final class StreamPendingCommands implements Family {
             reply.nilArray();
             return;
         }
-        var first = group.pending();
+        var first = group.pendingEntries();
         first.next();
         reply.bulk(first.idText());
-        reply.bulk(stream.text(stream.groups().lastPending(group)));
+        reply.bulk(stream.idText(stream.groups().lastPendingId(group)));
         int mark = reply.size();
         int shown = 0;
-        for (int i = 0; i < group.consumers(); i++) {
+        for (int i = 0; i < group.consumerCount(); i++) {
             var consumer = group.consumer(i);
             if (consumer.pendingCount() > 0) {
                 reply.array(2);
@@ -138,7 +138,7 @@ public final class StreamPendingCommands implements Family {
     /// new time and count.
     void xclaim(Call call) {
         var stream = call.streams();
-        var group = stream.claim(call.at(1)) ? stream.content().group(call.at(2)) : null;
+        var group = stream.openForWrite(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
         if (group == null) {
             throw noKeyOrGroup(call);
         }
@@ -147,9 +147,9 @@ public final class StreamPendingCommands implements Family {
         StreamDelivery.requireConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
         delivery.reserve(asked.ids.length + 2L); // also for the consumer and its record
-        boolean isLastSet = asked.lastId.isAfter(group.last());
+        boolean isLastSet = asked.lastId.isAfter(group.lastDeliveredId());
         if (isLastSet) {
-            stream.groups().set(group, asked.lastId, group.read());
+            stream.groups().setReadPosition(group, asked.lastId, group.entriesRead());
         }
         if (asked.isFromSnapshot) {
             restorePending(call, group, delivery, asked);
@@ -161,7 +161,7 @@ public final class StreamPendingCommands implements Family {
         int shown = 0;
         for (int i = 0; i < asked.ids.length; i++) {
             var id = asked.ids[i];
-            if (!(i == 0 ? stream.has(id) : stream.hasAlso(id))) {
+            if (!(i == 0 ? stream.hasEntry(id) : stream.hasEntryAfterLookup(id))) {
                 forgetIfPending(stream, group, delivery, id);
             } else if (claim(call, stream, group, delivery, asked, id)) {
                 shown++;
@@ -178,31 +178,33 @@ public final class StreamPendingCommands implements Family {
     /// reads its reply.
     private static void restorePending(Call call, StreamGroup group, StreamDelivery delivery, Claim asked) {
         var consumer = delivery.consumer();
-        consumer.active(asked.nowMs);
+        consumer.setActiveMs(asked.nowMs);
         for (var id : asked.ids) {
-            call.streams().groups().deliver(group, consumer, id.ms(), id.seq(), asked.deliveredMs, asked.retryCount);
+            call.streams()
+                    .groups()
+                    .recordDelivery(group, consumer, id.ms(), id.seq(), asked.deliveredMs, asked.retryCount);
         }
         call.reply().array(0);
         delivery.end();
     }
 
     private static void forgetIfPending(Streams stream, StreamGroup group, StreamDelivery delivery, StreamId id) {
-        var pending = stream.groups().find(group, id);
+        var pending = stream.groups().findPending(group, id);
         if (pending != null) {
-            forget(stream, group, delivery, id, pending.deliveredMs(), pending.count());
+            forget(stream, group, delivery, id, pending.deliveredMs(), pending.deliveryCount());
         }
     }
 
     /// Claims an existing entry for the consumer and adds it to the reply; returns false if the entry was not claimed.
     private static boolean claim(
             Call call, Streams stream, StreamGroup group, StreamDelivery delivery, Claim asked, StreamId id) {
-        var pending = stream.groups().find(group, id);
+        var pending = stream.groups().findPending(group, id);
         if (pending == null && !asked.force) {
             return false;
         }
         long count = 1;
         if (pending != null) {
-            count = pending.count();
+            count = pending.deliveryCount();
             if (asked.minIdleMs > 0 && asked.nowMs - pending.deliveredMs() < asked.minIdleMs) {
                 return false;
             }
@@ -226,10 +228,10 @@ public final class StreamPendingCommands implements Family {
             long count,
             boolean justId) {
         var consumer = delivery.consumer();
-        consumer.active(stream.nowMs());
-        stream.groups().deliver(group, consumer, id.ms(), id.seq(), deliveredMs, count);
+        consumer.setActiveMs(stream.nowMs());
+        stream.groups().recordDelivery(group, consumer, id.ms(), id.seq(), deliveredMs, count);
         if (justId) {
-            call.reply().bulk(stream.text(id));
+            call.reply().bulk(stream.idText(id));
         } else {
             var entry = stream.entries(id, id);
             entry.next();
@@ -346,7 +348,7 @@ public final class StreamPendingCommands implements Family {
         }
         int count = (int) Math.min(wanted, IdleEntries.ENTRIES_MAX);
         var stream = call.streams();
-        var group = stream.claim(call.at(1)) ? stream.content().group(call.at(2)) : null;
+        var group = stream.openForWrite(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
         if (group == null) {
             throw noKeyOrGroup(call);
         }
@@ -364,7 +366,7 @@ public final class StreamPendingCommands implements Family {
         var next = from;
         boolean isAtEnd = false;
         for (int attempts = count * ATTEMPTS; !isAtEnd; attempts--) {
-            var pending = stream.groups().pending(group, next);
+            var pending = stream.groups().pendingFrom(group, next);
             if (!pending.next()) {
                 isAtEnd = true;
                 break;
@@ -374,12 +376,12 @@ public final class StreamPendingCommands implements Family {
                 break;
             }
             var id = next;
-            if (!stream.has(id)) {
-                forget(stream, group, delivery, id, pending.deliveredMs(), pending.count());
+            if (!stream.hasEntry(id)) {
+                forget(stream, group, delivery, id, pending.deliveredMs(), pending.deliveryCount());
                 deleted.add(id);
                 count--;
             } else if (nowMs - pending.deliveredMs() >= minIdleMs) {
-                give(call, stream, group, delivery, id, nowMs, pending.count() + (justId ? 0 : 1), justId);
+                give(call, stream, group, delivery, id, nowMs, pending.deliveryCount() + (justId ? 0 : 1), justId);
                 shown++;
                 count--;
             }
@@ -388,8 +390,8 @@ public final class StreamPendingCommands implements Family {
         }
         reply.insertArrayHeader(mark, shown);
         reply.array(deleted.size());
-        deleted.forEach(id -> reply.bulk(stream.text(id)));
-        reply.insertBulk(mark, stream.text(isAtEnd ? StreamId.MIN : next));
+        deleted.forEach(id -> reply.bulk(stream.idText(id)));
+        reply.insertBulk(mark, stream.idText(isAtEnd ? StreamId.MIN : next));
         delivery.end();
     }
 }

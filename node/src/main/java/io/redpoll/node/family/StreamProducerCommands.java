@@ -39,7 +39,7 @@ public final class StreamProducerCommands implements Family {
     /// Replies with OK. If a limit changes, all ids are forgotten.
     void xcfgset(Call call) {
         var stream = call.streams();
-        if (!stream.claim(call.at(1))) {
+        if (!stream.openForWrite(call.at(1))) {
             throw CommandException.NO_SUCH_KEY;
         }
         int seconds = 0;
@@ -60,14 +60,14 @@ public final class StreamProducerCommands implements Family {
         var producers = stream.content().producers();
         if (producers != null) {
             call.expect(producers.count());
-            call.expect(producers.ids());
+            call.expect(producers.idCount());
         }
         boolean needsLimits = takesConfiguredLimits(stream);
         stream.producerIds().configure(seconds, idsMax);
         if (needsLimits) {
             journalLimits(call);
         }
-        stream.changedSilently();
+        stream.finishChangesSilently();
         call.reply().ok();
     }
 
@@ -99,14 +99,14 @@ public final class StreamProducerCommands implements Family {
         }
         var entry = StreamIds.parse(call.at(4), 0);
         var stream = call.streams();
-        if (!stream.claim(call.at(1))) {
+        if (!stream.openForWrite(call.at(1))) {
             throw CommandException.NO_SUCH_KEY;
         }
         if (!call.isFromServer()) {
-            if (!stream.has(entry)) {
+            if (!stream.hasEntry(entry)) {
                 throw CommandException.error("No such message in stream");
             }
-            var known = stream.producerIds().find(producer, id);
+            var known = stream.producerIds().findEntryId(producer, id);
             if (known != null && !known.equals(entry)) {
                 throw CommandException.error("IID already exists for this producer with a different stream ID");
             }
@@ -116,7 +116,7 @@ public final class StreamProducerCommands implements Family {
             }
         }
         add(call, producer, id, entry);
-        stream.changedSilently();
+        stream.finishChangesSilently();
         call.reply().ok();
     }
 
@@ -133,7 +133,7 @@ public final class StreamProducerCommands implements Family {
         record.bulk(call.at(1));
         record.bulk(producer);
         record.bulk(id);
-        record.bulk(stream.text(entry));
+        record.bulk(stream.idText(entry));
     }
 
     /// Whether the stream will take its limits from the settings. A replay with other settings could keep many times
@@ -148,7 +148,7 @@ public final class StreamProducerCommands implements Family {
         record.bulk("XCFGSET");
         record.bulk(call.at(1));
         record.bulk("IDMP-DURATION");
-        record.bulk(producers.seconds());
+        record.bulk(producers.retentionSeconds());
         record.bulk("IDMP-MAXSIZE");
         record.bulk(producers.idsMax());
     }

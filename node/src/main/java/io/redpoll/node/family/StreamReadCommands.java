@@ -177,9 +177,9 @@ public final class StreamReadCommands implements Family {
                     || stream.content().length() == 0) {
                 return 0;
             }
-            var group = id == null ? stream.content().group(call.at(groupAt)) : null;
-            var from = group == null ? id : group.last();
-            return from != null && from.isBefore(stream.content().last()) ? stream.lookupSteps() : 0;
+            var group = id == null ? stream.content().findGroup(call.at(groupAt)) : null;
+            var from = group == null ? id : group.lastDeliveredId();
+            return from != null && from.isBefore(stream.content().lastId()) ? stream.lookupSteps() : 0;
         }
 
         /// Only new entries become pending. A consumer can still read and acknowledge its earlier ones.
@@ -274,7 +274,7 @@ public final class StreamReadCommands implements Family {
             var streamsAt = call.streams();
             boolean exists = streamsAt.open(key);
             if (isGroup) {
-                var group = exists ? streamsAt.content().group(call.at(groupAt)) : null;
+                var group = exists ? streamsAt.content().findGroup(call.at(groupAt)) : null;
                 if (group == null) {
                     throw noGroup(call, key);
                 }
@@ -284,7 +284,7 @@ public final class StreamReadCommands implements Family {
                 if (isGroup) {
                     throw CommandException.LAST_ID_IN_XREADGROUP;
                 }
-                return exists ? streamsAt.content().last() : StreamId.MIN;
+                return exists ? streamsAt.content().lastId() : StreamId.MIN;
             }
             if (id.is(">")) {
                 if (!isGroup) {
@@ -294,7 +294,7 @@ public final class StreamReadCommands implements Family {
             }
             if (id.is("+") && !isGroup) {
                 return exists && streamsAt.content().length() > 0
-                        ? streamsAt.lastEntry().previous()
+                        ? streamsAt.lastEntryId().previous()
                         : StreamId.MIN;
             }
             var parsed = StreamIds.parse(id, 0);
@@ -320,7 +320,7 @@ public final class StreamReadCommands implements Family {
                 if (wanted <= Call.STEPS_ON_LOOP_MAX / entrySteps / streams && !isClaim()) {
                     continue;
                 }
-                var group = stream.content().group(call.at(groupAt));
+                var group = stream.content().findGroup(call.at(groupAt));
                 if (group == null) {
                     continue;
                 }
@@ -331,14 +331,14 @@ public final class StreamReadCommands implements Family {
                     steps += group.pendingCount() / PENDING_IN_A_STEP
                             + entrySteps * Math.min(wanted, group.pendingCount());
                 }
-                if (after[i] == null && !group.last().equals(StreamId.MAX)) {
-                    var fresh = stream.entries(group.last().next(), StreamId.MAX);
+                if (after[i] == null && !group.lastDeliveredId().equals(StreamId.MAX)) {
+                    var fresh = stream.entries(group.lastDeliveredId().next(), StreamId.MAX);
                     for (int seen = 0; seen < Math.min(wanted, ENTRIES_COUNTED) && fresh.next(); seen++) {
                         steps += entrySteps;
                         call.expect(steps); // counting wide entries takes long, too
                     }
                 } else if (after[i] != null) {
-                    var consumer = group.consumer(call.at(groupAt + 1));
+                    var consumer = group.findConsumer(call.at(groupAt + 1));
                     steps += consumer == null ? 0 : entrySteps * Math.min(wanted, consumer.pendingCount());
                 }
                 call.expect(steps);
@@ -363,7 +363,7 @@ public final class StreamReadCommands implements Family {
                 if (reply(call, i)) {
                     found++;
                 } else if (!isGroup && call.streams().open(key)) {
-                    last = call.streams().lastEntry();
+                    last = call.streams().lastEntryId();
                 }
                 if (!isGroup) {
                     steps += lookupSteps(call, id);
@@ -407,7 +407,7 @@ public final class StreamReadCommands implements Family {
         private boolean replyToGroup(Call call, Slice key, int index) {
             var from = after[index];
             var streamAt = call.streams();
-            var group = streamAt.claim(key) ? streamAt.content().group(call.at(groupAt)) : null;
+            var group = streamAt.openForWrite(key) ? streamAt.content().findGroup(call.at(groupAt)) : null;
             if (group == null) {
                 throw noGroup(call, key); // it was deleted while the client waited
             }

@@ -191,7 +191,7 @@ final class StreamTrimOptions {
     static void expectLookups(Call call, long entries) {
         var stream = call.streams();
         call.expect(entries
-                * (STEPS_TO_FORGET + stream.lookupSteps() + stream.content().groups()));
+                * (STEPS_TO_FORGET + stream.lookupSteps() + stream.content().groupCount()));
     }
 
     /// @param limits the settings from which the default LIMIT of an approximate trim is computed

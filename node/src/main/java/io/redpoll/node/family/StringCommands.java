@@ -425,7 +425,7 @@ public final class StringCommands implements Family {
     /// Refuses a string length that does not fit into `maxmemory` or into the process. Even a short command such as
     /// SETBIT can ask for a huge string.
     static void requireMemory(Call call, long length) {
-        if (!call.data().isWithinLimit(length) && !call.mustRun()) {
+        if (!call.data().fitsMaxmemory(length) && !call.mustRun()) {
             throw STRING_TOO_LONG;
         }
         if (length > GAP_CHECKED_BYTES) {

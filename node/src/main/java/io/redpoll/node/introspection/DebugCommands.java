@@ -285,7 +285,10 @@ public final class DebugCommands implements Family {
     /// The reply of DEBUG OBJECT. As in Redis, an expired key is still described until it is removed from memory.
     private String describe(Call call, Slice key) {
         return inspector.inspect(
-                call.session().db(), key, Access.BEFORE_ALL, access -> DebugObject.describe(access, key, call.nowMs()));
+                call.session().db(),
+                key,
+                Access.BEFORE_ANY_EXPIRY,
+                access -> DebugObject.describe(access, key, call.nowMs()));
     }
 
     private void requireEncoding(Call call, Slice key, List<String> encodings, String otherwise) {
@@ -294,7 +297,7 @@ public final class DebugCommands implements Family {
                 call.session().db(),
                 key,
                 call.nowMs(),
-                access -> Objects.requireNonNullElse(access.keys().encoding(key), ""));
+                access -> Objects.requireNonNullElse(access.keys().encodingName(key), ""));
         if (encoding.isEmpty()) {
             throw NO_SUCH_KEY;
         }
@@ -308,7 +311,7 @@ public final class DebugCommands implements Family {
             throw NOT_AN_INTEGER;
         }
         long database = call.at(2).toLong();
-        if (database < 0 || database >= keyspace.databases()) {
+        if (database < 0 || database >= keyspace.databaseCount()) {
             throw CommandException.error("Out of range database");
         }
         int number = (int) database;
@@ -316,6 +319,6 @@ public final class DebugCommands implements Family {
                 .verbatim(
                         "txt",
                         "[Dictionary HT]\n number of elements: %d\n[Expires HT]\n number of elements: %d\n"
-                                .formatted(keyspace.size(number), keyspace.volatileKeys(number)));
+                                .formatted(keyspace.size(number), keyspace.volatileKeyCount(number)));
     }
 }

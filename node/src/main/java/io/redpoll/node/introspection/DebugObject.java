@@ -22,8 +22,8 @@ final class DebugObject {
                 Locale.ROOT,
                 "Value at:0x%x refcount:1 encoding:%s serializedlength:%d lru:%d lru_seconds_idle:%d",
                 value == null ? 0 : value.address(),
-                access.keys().encoding(key),
-                value == null ? access.keys().bytes(key, Long.MAX_VALUE) : serializedLength(value),
+                access.keys().encodingName(key),
+                value == null ? access.keys().memoryUsageBytes(key, Long.MAX_VALUE) : serializedLength(value),
                 clock,
                 idleSeconds);
     }

@@ -107,7 +107,7 @@ final class Digest {
                     var field = new Digest();
                     field.mix(value.name());
                     field.mix(value.value());
-                    if (value.expiresAt() != Strings.NO_EXPIRY) {
+                    if (value.fieldExpiresAtMs() != Strings.NO_EXPIRY) {
                         field.add(FIELD_EXPIRES);
                     }
                     add(field);
@@ -145,7 +145,7 @@ final class Digest {
         for (var entries = stream.entries(); entries.next(); ) {
             mix(entries.idText().toString().replace('-', '.').getBytes(StandardCharsets.US_ASCII));
             while (entries.nextField()) {
-                mix(entries.field());
+                mix(entries.fieldName());
                 mix(entries.value());
             }
         }

@@ -32,9 +32,9 @@ final class Inspector {
     /// The digest of a key's value, even if the key has expired. If there is no key, the digest of an empty
     /// input.
     String digestOf(int database, Slice key) {
-        return inspect(database, key, Access.BEFORE_ALL, access -> {
+        return inspect(database, key, Access.BEFORE_ANY_EXPIRY, access -> {
             var digest = new Digest.OfValue();
-            access.keys().show(key, digest);
+            access.keys().exportKey(key, digest);
             return digest.toString();
         });
     }
@@ -44,7 +44,7 @@ final class Inspector {
         var all = new Digest.OfAll();
         keyspace.locks().lockAll();
         try {
-            keyspace.showLocked(all, () -> {});
+            keyspace.exportAllLocked(all, () -> {});
         } finally {
             keyspace.locks().unlockAll();
         }
@@ -54,8 +54,8 @@ final class Inspector {
     private Access reader() {
         var access = reader;
         if (access == null) {
-            access = keyspace.access();
-            access.touching(false);
+            access = keyspace.openAccess();
+            access.setMarksKeysUsed(false);
             reader = access;
         }
         return access;

@@ -65,7 +65,7 @@ public final class MemoryCommands implements Family {
             }
         }
         call.expect(samples == 0 ? Long.MAX_VALUE : samples);
-        long bytes = call.keys().bytes(call.at(2), samples == 0 ? Long.MAX_VALUE : samples);
+        long bytes = call.keys().memoryUsageBytes(call.at(2), samples == 0 ? Long.MAX_VALUE : samples);
         if (bytes < 0) {
             call.reply().nil();
         } else {
@@ -97,7 +97,7 @@ public final class MemoryCommands implements Family {
         int mark = call.reply().size();
         write(before, call);
         int databases = 0; // counted as they are written, because other threads may empty them
-        for (int db = 0; db < keyspace.databases(); db++) {
+        for (int db = 0; db < keyspace.databaseCount(); db++) {
             if (keyspace.size(db) > 0) {
                 databases++;
                 call.reply().bulk("db." + db);

@@ -87,7 +87,7 @@ public final class MemoryFacts {
         }
         long keys = 0;
         long tables = 0;
-        for (int db = 0; db < keyspace.databases(); db++) {
+        for (int db = 0; db < keyspace.databaseCount(); db++) {
             keys += keyspace.size(db);
             tables += keyspace.tableBytes(db);
         }

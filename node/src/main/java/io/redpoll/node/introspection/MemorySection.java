@@ -79,9 +79,9 @@ public final class MemorySection implements InfoSection {
                 .line("mem_cluster_links", 0)
                 .line("mem_aof_buffer", now.unwritten())
                 .line("mem_allocator", "redpoll-slab")
-                .line("active_defrag_running", defragmenter.statistics().runningPercent())
-                .line("lazyfree_pending_objects", keyspace.reclaiming())
-                .line("lazyfreed_objects", keyspace.reclaimed());
+                .line("active_defrag_running", defragmenter.statistics().cpuPercent())
+                .line("lazyfree_pending_objects", keyspace.lazyFreePendingCount())
+                .line("lazyfreed_objects", keyspace.lazyFreedCount());
     }
 
     private void writeScripts(InfoLines to) {

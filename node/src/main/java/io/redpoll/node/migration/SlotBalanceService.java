@@ -69,7 +69,7 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
                 reply.addBytes(slots.isOwnShard(slot) ? sizes.bytes(slot) : 0);
             }
         }
-        keyspace.evictionLimit().roomBytes().ifPresent(reply::setRoomBytes);
+        keyspace.evictionLimit().receivableBytes().ifPresent(reply::setRoomBytes);
         if (counters.countsSlots()) {
             var cost = counters.sumSlotCounters();
             reply.setMeasuredUs(counters.slotCountingElapsedUs());

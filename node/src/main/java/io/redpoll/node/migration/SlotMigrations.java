@@ -553,7 +553,7 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     private boolean awaitRunningCommands(BitSet slots, BooleanSupplier isCancelled) {
-        return slots.stream().allMatch(slot -> keyspace.locks().pass(slot, isCancelled));
+        return slots.stream().allMatch(slot -> keyspace.locks().awaitCurrentHolder(slot, isCancelled));
     }
 
     /// Asks the sentinels to commit the transfer. Returns only when it is certain which shard owns the slots,

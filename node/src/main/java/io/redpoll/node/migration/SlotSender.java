@@ -88,7 +88,7 @@ final class SlotSender implements AutoCloseable {
         requests = SlotReceiverGrpc.newStub(target).receive(call);
         requests.onNext(
                 SlotData.newBuilder().setMap(map).setBegan(transfer.getBegan()).build());
-        access = keyspace.access();
+        access = keyspace.openAccess();
     }
 
     /// Copies the keys of a slot, and sends the changes of those that are copied already.
@@ -101,7 +101,7 @@ final class SlotSender implements AutoCloseable {
             var slowCommand = lockSlot(slot);
             try {
                 do {
-                    position = access.keys().show(slot, position, selection);
+                    position = access.keys().exportSlotBatch(slot, position, selection);
                 } while (position != 0 && !selection.isFull());
                 changes.copied(slot, position, selection.omitted());
             } finally {
@@ -162,7 +162,7 @@ final class SlotSender implements AutoCloseable {
 
     private Queue<SizedKey> largestFirst(List<byte[]> names) {
         return names.stream()
-                .map(name -> new SizedKey(name, access.keys().bytes(keyBytes.of(name), SIZE_SAMPLES)))
+                .map(name -> new SizedKey(name, access.keys().memoryUsageBytes(keyBytes.of(name), SIZE_SAMPLES)))
                 .sorted(Comparator.comparingLong(SizedKey::bytes).reversed())
                 .collect(Collectors.toCollection(ArrayDeque::new));
     }
@@ -175,7 +175,7 @@ final class SlotSender implements AutoCloseable {
         do {
             var key = keys.remove();
             pieces.unlink(key.name());
-            access.keys().show(keyBytes.of(key.name()), pieces);
+            access.keys().exportKey(keyBytes.of(key.name()), pieces);
             changes.copied(key.name());
             bytesLeft -= key.bytes();
             next = keys.peek();
@@ -209,7 +209,7 @@ final class SlotSender implements AutoCloseable {
     private LongCommands.Running lockSlot(int slot) {
         var slowCommand = longCommands.begin(false);
         keyspace.locks().forLongCommands().lock(slot);
-        access.begin(SlotReceiver.DATABASE, Access.BEFORE_ALL);
+        access.begin(SlotReceiver.DATABASE, Access.BEFORE_ANY_EXPIRY);
         return slowCommand;
     }
 

@@ -17,8 +17,8 @@ final class SlotSizes implements AutoCloseable {
 
     SlotSizes(Keyspace keyspace) {
         this.keyspace = keyspace;
-        this.access = keyspace.access();
-        access.begin(SlotReceiver.DATABASE, Access.BEFORE_ALL);
+        this.access = keyspace.openAccess();
+        access.begin(SlotReceiver.DATABASE, Access.BEFORE_ANY_EXPIRY);
     }
 
     long bytes(int slot) {
@@ -29,8 +29,10 @@ final class SlotSizes implements AutoCloseable {
         var seen = new long[1];
         keyspace.locks().lock(slot);
         try {
-            int count = keys.keysInSlot(
-                    slot, SAMPLED_KEYS, (key, type) -> seen[0] += Math.max(0, keys.bytes(key, SAMPLED_ELEMENTS)));
+            int count = keys.visitKeysInSlot(
+                    slot,
+                    SAMPLED_KEYS,
+                    (key, type) -> seen[0] += Math.max(0, keys.memoryUsageBytes(key, SAMPLED_ELEMENTS)));
             return count == 0 ? 0 : seen[0] * keys.countInSlot(slot) / count;
         } finally {
             keyspace.locks().unlock(slot);

@@ -142,7 +142,7 @@ public final class DataLoader {
 
     /// Replays the append-only file while clients use memory, too. So it can fail although the file is valid.
     AofLoadResult loadBesideClients(Keyspace into) throws IOException {
-        return into.loadLimit().runBesideClients(() -> replay(into, compaction));
+        return into.loadLimit().runLoadWhileServing(() -> replay(into, compaction));
     }
 
     /// Called when the load at the start is complete.

@@ -139,7 +139,7 @@ public final class DataReloader {
             file.startEmpty();
             return;
         }
-        keyspace.swapWith(fresh, () -> journal.resetTo(loaded.endPosition(), loaded.epochs()));
+        keyspace.replaceContentFrom(fresh, () -> journal.resetTo(loaded.endPosition(), loaded.epochs()));
         fresh.close();
         file.continueWriting(file.fileConfig(), loaded);
     }
@@ -177,7 +177,7 @@ public final class DataReloader {
                 throw new IOException(
                         "the append-only file ends at " + loaded.endPosition() + ", the journal at " + journal.end());
             }
-            keyspace.swapWithLocked(fresh);
+            keyspace.replaceContentFromLocked(fresh);
             fresh.close();
             file.continueWriting(file.fileConfig(), loaded);
         });

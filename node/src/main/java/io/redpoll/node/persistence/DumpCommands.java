@@ -92,9 +92,9 @@ public final class DumpCommands implements Family {
             call.expectValue(key, BYTES_RESTORED_IN_A_STEP);
             if (elements.type() == Type.LIST) {
                 // Its chunks are written as they are. So a list that is too large need not fill the memory first.
-                reserve(reservation, call.keys().bytes(key, Long.MAX_VALUE));
+                reserve(reservation, call.keys().memoryUsageBytes(key, Long.MAX_VALUE));
             }
-            if (elements.isTimed()) {
+            if (elements.hasFieldExpiry()) {
                 version = versionWithTimes(writer.version());
             }
             writer.writeCollection(elements);
@@ -163,10 +163,10 @@ public final class DumpCommands implements Family {
         requireWhole(call, call.at(3));
         restore(call, key, call.at(3), expiresAt, ttl != 0 && !isAbsolute);
         if (idleSeconds >= 0) {
-            call.keys().idle(key, idleSeconds);
+            call.keys().setIdleSeconds(key, idleSeconds);
         }
         if (frequency >= 0) {
-            call.keys().frequency(key, frequency);
+            call.keys().setFrequency(key, frequency);
         }
         call.reply().ok();
     }
@@ -226,7 +226,7 @@ public final class DumpCommands implements Family {
             }
             return;
         }
-        call.keys().makeRoom(key);
+        call.keys().deleteSilently(key);
         var value = KeyspaceRdbSink.forPayload(call.data());
         value.begin(key, expiresAt == 0 ? Strings.NO_EXPIRY : expiresAt);
         try (var reader = new RdbReader(payload.address(), payload.length() - RdbFile.PAYLOAD_FOOTER_BYTES)) {

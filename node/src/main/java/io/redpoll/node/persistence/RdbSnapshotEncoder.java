@@ -81,9 +81,9 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         this.keyspace = keyspace;
         this.savesFrequency = policy.tracksFrequency();
         this.savesIdleTime = policy.tracksRecency();
-        this.keys = new long[keyspace.databases()];
-        this.volatileKeys = new long[keyspace.databases()];
-        this.begun = new AtomicIntegerArray(keyspace.databases());
+        this.keys = new long[keyspace.databaseCount()];
+        this.volatileKeys = new long[keyspace.databaseCount()];
+        this.begun = new AtomicIntegerArray(keyspace.databaseCount());
         this.compressing =
                 compresses ? new RdbWriter().withInitialBytes(BUFFER_BYTES).withCompression(true) : null;
         walked.writer.withCompressibleRanges(compresses);
@@ -196,7 +196,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     void begin(String redisVersion, long nowMs, @Nullable Rewrite base, String position, List<byte[]> libraries) {
         for (int i = 0; i < keys.length; i++) {
             keys[i] = keyspace.size(i);
-            volatileKeys[i] = keyspace.volatileKeys(i);
+            volatileKeys[i] = keyspace.volatileKeyCount(i);
         }
         overwritten.forEach(part -> part.writer.writes(version, nowMs));
         var writer = walked.writer.writes(version, nowMs);

@@ -88,7 +88,7 @@ public final class Recovery implements AutoCloseable {
     /// @throws IOException if the files cannot be used as they are; the message says what to do
     public @Nullable AofLoadResult start(Replay.Compaction compaction) throws IOException {
         var loaded = loadAtStart(compaction);
-        keyspace.loaded();
+        keyspace.notifyLoaded();
         positions.noteStarted();
         file.applySettings();
         loader.noteStarted(compaction);

@@ -105,7 +105,7 @@ public final class Reload {
         var text = recovery.newRespEncoder();
         try (var out = PrivateFiles.open(
                 file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
-            keyspace.showLocked(text.ofWalk(), () -> {
+            keyspace.exportAllLocked(text.ofWalk(), () -> {
                 if (text.size() >= PIECE_BYTES) {
                     drain(text, out, pieces);
                 }
@@ -138,11 +138,11 @@ public final class Reload {
     private void read(Path file, List<Integer> pieces) throws IOException {
         var loaded = recovery.newKeyspace();
         try {
-            loaded.loadLimit().runBesideClients(() -> {
+            loaded.loadLimit().runLoadWhileServing(() -> {
                 apply(file, pieces, loaded);
                 return loaded;
             });
-            keyspace.swapWithLocked(loaded);
+            keyspace.replaceContentFromLocked(loaded);
         } finally {
             loaded.close();
         }

@@ -158,7 +158,7 @@ public final class Saver implements AutoCloseable {
         if (lastFailed && nowNs - beganNs <= RETRY_NS) {
             return;
         }
-        if (keyspace.flushes() != flushesSaved) {
+        if (keyspace.flushAllCount() != flushesSaved) {
             begin(() -> {}); // as in Redis: after a crash, the old data would be back
             return;
         }
@@ -352,7 +352,7 @@ public final class Saver implements AutoCloseable {
                         .map(SavedPosition::text)
                         .orElse("");
                 rdb.begin(redisVersion, clock.nowMs(), null, saved, libraries.get());
-                countersAtStart[0] = new Saved(keyspace.changes(), keyspace.flushes());
+                countersAtStart[0] = new Saved(keyspace.changes(), keyspace.flushAllCount());
             });
             content = rdb;
             currentSnapshot = snapshot;

@@ -58,7 +58,7 @@ public final class Notifications {
 
     /// Whether the event must be published, and there may be subscribers.
     boolean wants(Event event) {
-        return classes.publishes(event.type) && event != Event.UNPUBLISHED && channels.hasListeners();
+        return classes.publishes(event.eventClass) && event != Event.UNPUBLISHED && channels.hasListeners();
     }
 
     /// Whether events are published on this kind of channel, such as keyspace or keyevent.

@@ -20,7 +20,7 @@ public final class Notifier {
 
     static {
         for (var event : Event.values()) {
-            WORDS.put(event, Slice.of(event.word));
+            WORDS.put(event, Slice.of(event.wireName));
         }
     }
 

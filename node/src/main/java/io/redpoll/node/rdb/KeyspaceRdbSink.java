@@ -61,13 +61,13 @@ public final class KeyspaceRdbSink implements RdbSink {
     /// Called after the last element.
     public void endValue() {
         switch (currentType) {
-            case Type.HASH -> access.hashes().changed(Event.RESTORE);
-            case Type.LIST -> access.lists().changed(Event.RESTORE);
-            case Type.SET -> access.sets().changed(Event.RESTORE);
-            case Type.SORTED_SET -> access.sortedSets().changed(Event.RESTORE);
-            case Type.STREAM -> access.streams().changed(Event.RESTORE);
+            case Type.HASH -> access.hashes().finishChanges(Event.RESTORE);
+            case Type.LIST -> access.lists().finishChanges(Event.RESTORE);
+            case Type.SET -> access.sets().finishChanges(Event.RESTORE);
+            case Type.SORTED_SET -> access.sortedSets().finishChanges(Event.RESTORE);
+            case Type.STREAM -> access.streams().finishChanges(Event.RESTORE);
             case Type.NONE -> {}
-            default -> access.moduleValues().changed(key, Event.RESTORE);
+            default -> access.moduleValues().reportChange(key, Event.RESTORE);
         }
         if (expiresAtMs != Strings.NO_EXPIRY && currentType != Type.NONE) {
             access.keys().expireSilently(key, expiresAtMs);
@@ -85,7 +85,7 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     private void replaceOldValue(int type) {
         currentType = type;
-        access.keys().makeRoom(key);
+        access.keys().deleteSilently(key);
     }
 
     @Override
@@ -98,7 +98,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     public void onField(Slice field, Slice value, long fieldExpiresAtMs) {
         access.requireLoadRoom((long) field.length() + value.length());
         if (beginIfFirstElement(Type.HASH)) {
-            access.hashes().claim(key);
+            access.hashes().openForWrite(key);
         }
         access.hashes().put(field, value);
         if (fieldExpiresAtMs != Strings.NO_EXPIRY) {
@@ -110,7 +110,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     public void onSetMember(Slice member) {
         access.requireLoadRoom(member.length());
         if (beginIfFirstElement(Type.SET)) {
-            access.sets().claim(key);
+            access.sets().openForWrite(key);
         }
         access.sets().add(member);
     }
@@ -119,7 +119,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     public void onListElement(Slice element) {
         access.requireLoadRoom(element.length());
         if (beginIfFirstElement(Type.LIST)) {
-            access.lists().claim(key);
+            access.lists().openForWrite(key);
         }
         access.lists().push(false, element);
     }
@@ -128,9 +128,9 @@ public final class KeyspaceRdbSink implements RdbSink {
     public void onSortedSetMember(Slice member, double score) {
         access.requireLoadRoom(member.length());
         if (beginIfFirstElement(Type.SORTED_SET)) {
-            access.sortedSets().claim(key);
+            access.sortedSets().openForWrite(key);
         }
-        access.sortedSets().load(member, score);
+        access.sortedSets().loadMember(member, score);
     }
 
     @Override
@@ -160,7 +160,7 @@ public final class KeyspaceRdbSink implements RdbSink {
         access.requireLoadRoom(bytes);
         createStream();
         if (keepsChunks) {
-            access.streams().load(id, words, pairs, chunkFieldNames);
+            access.streams().loadEntry(id, words, pairs, chunkFieldNames);
         } else {
             access.streams().append(id, words, 0, pairs);
         }
@@ -169,7 +169,7 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     private void createStream() {
         if (beginIfFirstElement(Type.STREAM)) {
-            access.streams().claim(key);
+            access.streams().openForWrite(key);
             access.streams().create();
         }
     }
@@ -177,7 +177,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     @Override
     public void onStreamMetadata(StreamId last, StreamId deleted, long added, boolean hasEntriesRead) {
         createStream(); // if the stream has no entries
-        access.streams().set(last, added, deleted);
+        access.streams().setMetadata(last, added, deleted);
         streamHasEntriesRead = hasEntriesRead;
     }
 
@@ -185,13 +185,13 @@ public final class KeyspaceRdbSink implements RdbSink {
     public void onProducerSettings(int seconds, int idsMax, long added, long duplicates) {
         var ids = access.streams().producerIds();
         ids.configure(seconds, idsMax);
-        ids.count(added, duplicates);
+        ids.setCounters(added, duplicates);
     }
 
     @Override
     public void onProducer(Slice name) {
         access.requireLoadRoom(name.length());
-        access.streams().producerIds().open(name);
+        access.streams().producerIds().openProducer(name);
     }
 
     @Override
@@ -213,15 +213,15 @@ public final class KeyspaceRdbSink implements RdbSink {
                 .create(
                         name,
                         delivered,
-                        streamHasEntriesRead ? read : stream.content().readUpTo(delivered));
-        group = stream.content().group(name);
+                        streamHasEntriesRead ? read : stream.content().entriesAddedUpTo(delivered));
+        group = stream.content().findGroup(name);
     }
 
     @Override
     public void onConsumer(Slice name, long seenMs, long activeMs) {
         access.requireLoadRoom(name.length());
         consumer = access.streams().groups().createConsumer(Objects.requireNonNull(group), name, seenMs);
-        consumer.active(activeMs);
+        consumer.setActiveMs(activeMs);
     }
 
     @Override
@@ -229,7 +229,7 @@ public final class KeyspaceRdbSink implements RdbSink {
         access.requireLoadRoom(0);
         access.streams()
                 .groups()
-                .deliver(
+                .recordDelivery(
                         Objects.requireNonNull(group),
                         Objects.requireNonNull(consumer),
                         id.ms(),

@@ -157,7 +157,7 @@ public final class RdbLoad {
     /// @throws IOException if there is no such database here
     public int streamDatabase() throws IOException {
         int number = streamDatabase.matches("[0-9]{1,9}") ? Integer.parseInt(streamDatabase) : -1;
-        if (number < 0 || number >= keyspace.databases()) {
+        if (number < 0 || number >= keyspace.databaseCount()) {
             throw new IOException("the master writes to a database that does not exist here (databases)");
         }
         return number;
@@ -168,8 +168,8 @@ public final class RdbLoad {
     }
 
     private void selectDatabase(long number) throws RdbException {
-        if (number >= keyspace.databases()) {
-            throw new RdbException("it has keys in database " + number + ", and there are " + keyspace.databases()
+        if (number >= keyspace.databaseCount()) {
+            throw new RdbException("it has keys in database " + number + ", and there are " + keyspace.databaseCount()
                     + " here (databases)");
         }
         database = (int) number;

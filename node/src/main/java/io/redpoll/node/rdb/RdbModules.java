@@ -45,7 +45,7 @@ final class RdbModules {
 
     /// The type with this name and version; null if the node has none.
     static @Nullable ModuleType findType(long id) {
-        return Type.modules().stream()
+        return Type.moduleTypes().stream()
                 .filter(type -> typeId(type) == id)
                 .findFirst()
                 .orElse(null);

@@ -37,7 +37,7 @@ final class RdbPartLoader implements AutoCloseable {
         this.keyspace = keyspace;
         this.nowMs = nowMs;
         this.dropsExpired = dropsExpired;
-        this.access = keyspace.access();
+        this.access = keyspace.openAccess();
         this.sink = KeyspaceRdbSink.forFile(access);
         for (int i = 0; i < PREFETCH_BATCH_KEYS; i++) {
             prefetchedKeys[i] = new Slice();
@@ -63,7 +63,7 @@ final class RdbPartLoader implements AutoCloseable {
                 hashes[entry] = key.hash();
                 slots[entry] = key.slot();
             }
-            access.begin(part.database, Access.BEFORE_ALL);
+            access.begin(part.database, Access.BEFORE_ANY_EXPIRY);
             keysExpired = 0;
             keysEmpty = 0;
             int slotEnd = 0;
@@ -73,7 +73,7 @@ final class RdbPartLoader implements AutoCloseable {
                 }
                 if (entry == slotEnd) {
                     slotEnd = sameSlotEndIndex(part, entry);
-                    access.expect(slotEnd - entry);
+                    access.expectKeysInSlot(slotEnd - entry);
                 }
                 int slot = slots[entry];
                 int end = Math.min(slotEnd, entry / PREFETCH_BATCH_KEYS * PREFETCH_BATCH_KEYS + PREFETCH_BATCH_KEYS);
@@ -115,7 +115,7 @@ final class RdbPartLoader implements AutoCloseable {
                 prefetchedKeys[count++].point(readKey(entry, reader));
             }
         }
-        access.touch(prefetchedKeys, count);
+        access.prefetch(prefetchedKeys, count);
         reader.seek(part.entryOffset(first));
     }
 
@@ -147,10 +147,10 @@ final class RdbPartLoader implements AutoCloseable {
             return;
         }
         if (idleSeconds >= 0) {
-            access.keys().idle(key, idleSeconds);
+            access.keys().setIdleSeconds(key, idleSeconds);
         }
         if (frequency >= 0) {
-            access.keys().frequency(key, frequency);
+            access.keys().setFrequency(key, frequency);
         }
     }
 
@@ -174,8 +174,9 @@ final class RdbPartLoader implements AutoCloseable {
 
     private void readAttribute(int code, RdbReader reader) throws RdbException {
         switch (code) {
-            case RdbOpcode.EXPIRES_MS -> expiresAtMs = Math.max(Access.BEFORE_ALL + 1, reader.readLongLE());
-            case RdbOpcode.EXPIRES_SECONDS -> expiresAtMs = Math.max(Access.BEFORE_ALL + 1, reader.readIntLE() * 1000L);
+            case RdbOpcode.EXPIRES_MS -> expiresAtMs = Math.max(Access.BEFORE_ANY_EXPIRY + 1, reader.readLongLE());
+            case RdbOpcode.EXPIRES_SECONDS ->
+                expiresAtMs = Math.max(Access.BEFORE_ANY_EXPIRY + 1, reader.readIntLE() * 1000L);
             case RdbOpcode.IDLE -> idleSeconds = reader.readCount();
             default -> frequency = reader.readByte();
         }

@@ -90,7 +90,8 @@ public interface RdbSink {
     /// A consumer group. Its consumers follow, each with its pending entries.
     ///
     /// @param lastDeliveredId the last id that was delivered
-    /// @param entriesRead how many entries it has read, or [io.redpoll.node.store.stream.StreamGroup#UNKNOWN]
+    /// @param entriesRead how many entries it has read, or
+    ///     [io.redpoll.node.store.stream.StreamGroup#ENTRIES_READ_UNKNOWN]
     void onConsumerGroup(Slice name, StreamId lastDeliveredId, long entriesRead);
 
     void onConsumer(Slice name, long seenMs, long activeMs);

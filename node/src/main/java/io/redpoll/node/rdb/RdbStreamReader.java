@@ -266,8 +266,9 @@ final class RdbStreamReader implements AutoCloseable {
     private void readGroup(boolean hasEntriesRead) throws RdbException {
         var name = groupNames.readNext(reader);
         var delivered = readLengthEncodedId();
-        long read = hasEntriesRead ? reader.readLength() : StreamGroup.UNKNOWN;
-        sink.onConsumerGroup(name, delivered, Math.max(read, StreamGroup.UNKNOWN)); // lower after an overflow
+        long read = hasEntriesRead ? reader.readLength() : StreamGroup.ENTRIES_READ_UNKNOWN;
+        sink.onConsumerGroup(
+                name, delivered, Math.max(read, StreamGroup.ENTRIES_READ_UNKNOWN)); // lower after an overflow
         if (!pendingTable.readList()) {
             throw damagedError();
         }

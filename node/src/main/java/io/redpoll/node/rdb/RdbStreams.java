@@ -30,19 +30,19 @@ final class RdbStreams {
         var producers = to.version().storesProducerIds() ? stream.producers() : null;
         boolean knowsActivity = producers != null || to.version().storesConsumerActiveTime();
         to.writeTypeAndKey(producers != null ? RdbType.STREAM_4 : knowsActivity ? RdbType.STREAM_3 : RdbType.STREAM_2);
-        to.writeLength(stream.chunks());
+        to.writeLength(stream.chunkCount());
         stream.forEachChunk((ms, seq, packed) -> {
             to.writeLength(ID_BYTES);
             writeRawId(ms, seq, to);
             to.writeBlob(packed);
         });
         to.writeLength(stream.length());
-        writeLengthEncodedId(stream.last(), to);
-        writeLengthEncodedId(stream.first(), to);
-        writeLengthEncodedId(stream.deleted(), to);
-        to.writeLength(stream.added());
-        to.writeLength(stream.groups());
-        for (int i = 0; i < stream.groups(); i++) {
+        writeLengthEncodedId(stream.lastId(), to);
+        writeLengthEncodedId(stream.firstId(), to);
+        writeLengthEncodedId(stream.maxDeletedId(), to);
+        to.writeLength(stream.entriesAdded());
+        to.writeLength(stream.groupCount());
+        for (int i = 0; i < stream.groupCount(); i++) {
             write(stream.group(i), knowsActivity, to);
         }
         if (producers != null) {
@@ -51,33 +51,33 @@ final class RdbStreams {
     }
 
     private static void write(StreamProducers producers, RdbWriter to) {
-        to.writeLength(producers.seconds());
+        to.writeLength(producers.retentionSeconds());
         to.writeLength(producers.idsMax());
         to.writeLength(producers.count());
         for (int i = 0; i < producers.count(); i++) {
             to.writeString(producers.name(i));
-            to.writeLength(producers.ids(i));
-            producers.forEach(i, (producer, id, entry) -> {
+            to.writeLength(producers.idCount(i));
+            producers.forEachId(i, (producer, id, entry) -> {
                 to.writeString(id);
                 writeLengthEncodedId(entry, to);
             });
         }
-        to.writeLength(producers.added());
-        to.writeLength(producers.duplicates());
+        to.writeLength(producers.idsAdded());
+        to.writeLength(producers.duplicateCount());
     }
 
     private static void write(StreamGroup group, boolean hasActiveTime, RdbWriter to) {
         to.writeString(group.name());
-        writeLengthEncodedId(group.last(), to);
-        to.writeLength(group.read());
+        writeLengthEncodedId(group.lastDeliveredId(), to);
+        to.writeLength(group.entriesRead());
         to.writeLength(group.pendingCount());
-        for (var pending = group.pending(); pending.next(); ) {
+        for (var pending = group.pendingEntries(); pending.next(); ) {
             writeRawId(pending.ms(), pending.seq(), to);
             to.writeLittleEndian(pending.deliveredMs(), 8);
-            to.writeLength(pending.count());
+            to.writeLength(pending.deliveryCount());
         }
-        to.writeLength(group.consumers());
-        for (int i = 0; i < group.consumers(); i++) {
+        to.writeLength(group.consumerCount());
+        for (int i = 0; i < group.consumerCount(); i++) {
             var consumer = group.consumer(i);
             to.writeString(consumer.name());
             to.writeLittleEndian(consumer.seenMs(), 8);
@@ -85,7 +85,7 @@ final class RdbStreams {
                 to.writeLittleEndian(consumer.activeMs(), 8);
             }
             to.writeLength(consumer.pendingCount());
-            for (PendingEntries pending = consumer.pending(); pending.next(); ) {
+            for (PendingEntries pending = consumer.pendingEntries(); pending.next(); ) {
                 writeRawId(pending.ms(), pending.seq(), to);
             }
         }

@@ -63,7 +63,7 @@ public final class RdbWriter implements AutoCloseable {
     }
 
     private RdbVersion version = RdbVersion.AUTO;
-    private long nowMs = Access.BEFORE_ALL;
+    private long nowMs = Access.BEFORE_ANY_EXPIRY;
     private long hashesWithDroppedTtls;
     private @Nullable Lzf compressor;
     private int[] compressibleRanges = new int[0];
@@ -348,12 +348,12 @@ public final class RdbWriter implements AutoCloseable {
 
     /// Writes a value that is not a string: the number of its type, then its content.
     public void writeCollection(ElementIterator value) {
-        var packed = value.packed();
+        var packed = value.packedValue();
         switch (value.type()) {
             case Type.HASH -> {
                 if (packed != null) {
                     writePackedBlock(RdbType.HASH_LISTPACK, packed);
-                } else if (value.isTimed()) {
+                } else if (value.hasFieldExpiry()) {
                     writeHashWithTtls(value);
                 } else {
                     writeTypeAndKey(RdbType.HASH);
@@ -375,7 +375,7 @@ public final class RdbWriter implements AutoCloseable {
                 }
             }
             case Type.SET -> {
-                if (packed != null && value.isNumbers()) {
+                if (packed != null && value.isIntset()) {
                     writePackedBlock(RdbType.SET_INTSET, packed);
                 } else {
                     writeListOrSet(RdbType.SET, value);
@@ -412,7 +412,7 @@ public final class RdbWriter implements AutoCloseable {
         while (value.next()) {
             writeString(value.name());
             writeString(value.value());
-            writeLittleEndian(value.expiresAt(), 8);
+            writeLittleEndian(value.fieldExpiresAtMs(), 8);
         }
     }
 
@@ -434,18 +434,18 @@ public final class RdbWriter implements AutoCloseable {
     }
 
     private boolean isExpired(ElementIterator value) {
-        return value.expiresAt() != Strings.NO_EXPIRY && value.expiresAt() <= nowMs;
+        return value.fieldExpiresAtMs() != Strings.NO_EXPIRY && value.fieldExpiresAtMs() <= nowMs;
     }
 
     /// Writes a hash with fields that expire. Each time is stored relative to the earliest one, plus 1; 0 means
     /// none.
     private void writeRedisHashWithTtls(ElementIterator value) {
         writeTypeAndKey(RdbType.HASH_WITH_TTL);
-        writeLittleEndian(value.earliest(), 8);
+        writeLittleEndian(value.earliestFieldExpiryMs(), 8);
         writeLength(value.count());
         while (value.next()) {
-            long at = value.expiresAt();
-            writeLength(at == Strings.NO_EXPIRY ? 0 : at - value.earliest() + 1);
+            long at = value.fieldExpiresAtMs();
+            writeLength(at == Strings.NO_EXPIRY ? 0 : at - value.earliestFieldExpiryMs() + 1);
             writeString(value.name());
             writeString(value.value());
         }

@@ -48,7 +48,7 @@ final class ElementCommandWriter {
             text.bulk(value);
         }
         batch.end();
-        if (fields.isTimed()) {
+        if (fields.hasFieldExpiry()) {
             fieldTimes(key, fields, text, between);
         }
     }
@@ -56,10 +56,10 @@ final class ElementCommandWriter {
     private static void fieldTimes(Slice key, ElementIterator fields, RespWriter text, Runnable between) {
         fields.restart();
         while (fields.next()) {
-            if (fields.expiresAt() != Strings.NO_EXPIRY) {
+            if (fields.fieldExpiresAtMs() != Strings.NO_EXPIRY) {
                 between.run();
                 begin(HPEXPIREAT, key, 4, text);
-                text.bulk(fields.expiresAt());
+                text.bulk(fields.fieldExpiresAtMs());
                 text.bulk(FIELDS);
                 text.bulk(1);
                 text.bulk(fields.name());

@@ -86,12 +86,12 @@ public final class PartialCopy {
     /// Writes the next part, unless the copy is broken. The key's slot must be locked.
     public void writePart() {
         if (state == State.NEW) {
-            partsLeft = access.keys().bytes(key, SAMPLES) / partBytes + 1;
+            partsLeft = access.keys().memoryUsageBytes(key, SAMPLES) / partBytes + 1;
         }
         if (state != State.BROKEN) {
             partsLeft--;
             state = State.BROKEN; // unless the key still has a value that can be continued
-            access.keys().show(key, new PartWriter());
+            access.keys().exportKey(key, new PartWriter());
             between.run();
         }
     }
@@ -119,7 +119,7 @@ public final class PartialCopy {
             }
             if (type == Type.STREAM && value.count() > 0) {
                 endPart(writeStreamPart(value.stream()), expiresAtMs);
-            } else if (type != Type.STREAM && value.packed() == null) {
+            } else if (type != Type.STREAM && value.packedValue() == null) {
                 position = value.limitToPart(position, partBytes);
                 remaining = value.count() - position;
                 ElementCommandWriter.write(key, value, text, between);
@@ -157,7 +157,7 @@ public final class PartialCopy {
         text.bulk("XTRIM");
         text.bulk(key);
         text.bulk("MINID");
-        text.bulk(stream.first().toString());
+        text.bulk(stream.firstId().toString());
         StreamCommandWriter.metadata(key, stream, text, between);
         return true;
     }

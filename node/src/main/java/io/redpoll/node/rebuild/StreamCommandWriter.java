@@ -32,12 +32,12 @@ final class StreamCommandWriter {
 
     /// Writes the current entry.
     static void entry(Slice key, StreamEntries entries, RespWriter text) {
-        text.array(3 + 2 * entries.fields());
+        text.array(3 + 2 * entries.fieldCount());
         text.bulk(XADD);
         text.bulk(key);
         text.bulk(entries.idText());
         while (entries.nextField()) {
-            text.bulk(entries.field());
+            text.bulk(entries.fieldName());
             text.bulk(entries.value());
         }
     }
@@ -47,12 +47,12 @@ final class StreamCommandWriter {
         text.array(7);
         text.bulk(XSETID);
         text.bulk(key);
-        text.bulk(stream.last().toString());
+        text.bulk(stream.lastId().toString());
         text.bulk("ENTRIESADDED");
-        text.bulk(stream.added());
+        text.bulk(stream.entriesAdded());
         text.bulk("MAXDELETEDID");
-        text.bulk(stream.deleted().toString());
-        for (int i = 0; i < stream.groups(); i++) {
+        text.bulk(stream.maxDeletedId().toString());
+        for (int i = 0; i < stream.groupCount(); i++) {
             between.run();
             group(key, stream.group(i), text, between);
         }
@@ -67,11 +67,11 @@ final class StreamCommandWriter {
         text.bulk("XCFGSET");
         text.bulk(key);
         text.bulk("IDMP-DURATION");
-        text.bulk(producers.seconds());
+        text.bulk(producers.retentionSeconds());
         text.bulk("IDMP-MAXSIZE");
         text.bulk(producers.idsMax());
         for (int i = 0; i < producers.count(); i++) {
-            producers.forEach(i, (producer, id, entry) -> {
+            producers.forEachId(i, (producer, id, entry) -> {
                 between.run();
                 text.array(5);
                 text.bulk("XIDMPRECORD");
@@ -101,10 +101,10 @@ final class StreamCommandWriter {
         text.bulk("CREATE");
         text.bulk(key);
         text.bulk(group.name());
-        text.bulk(group.last().toString());
+        text.bulk(group.lastDeliveredId().toString());
         text.bulk("ENTRIESREAD");
-        text.bulk(group.read());
-        for (int i = 0; i < group.consumers(); i++) {
+        text.bulk(group.entriesRead());
+        for (int i = 0; i < group.consumerCount(); i++) {
             between.run();
             var consumer = group.consumer(i);
             text.array(5);
@@ -113,7 +113,7 @@ final class StreamCommandWriter {
             text.bulk(key);
             text.bulk(group.name());
             text.bulk(consumer.name());
-            for (var pending = consumer.pending(); pending.next(); ) {
+            for (var pending = consumer.pendingEntries(); pending.next(); ) {
                 between.run();
                 claim(key, group, consumer.name(), pending, text);
             }
@@ -133,7 +133,7 @@ final class StreamCommandWriter {
         text.bulk("TIME");
         text.bulk(pending.deliveredMs());
         text.bulk("RETRYCOUNT");
-        text.bulk(pending.count());
+        text.bulk(pending.deliveryCount());
         text.bulk("JUSTID");
         text.bulk("FORCE");
         text.bulk("FORCE");

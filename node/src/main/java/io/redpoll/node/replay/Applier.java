@@ -98,7 +98,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         this.notifier = notifier;
         this.waits = waits;
         this.isServed = isServed;
-        this.access = keyspace.access();
+        this.access = keyspace.openAccess();
         this.longCommands = longCommands;
         this.held = new HeldSlots(keyspace.locks(), longCommands);
         held.disableTimeout();
@@ -107,7 +107,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         this.call = new Call(this, access, session, Command.UNKNOWN);
         session.replyLimit().discardReplies();
         call.discardLongRecords();
-        access.listen(this);
+        access.setListener(this);
         for (int i = 0; i < PREFETCH_KEYS_MAX; i++) {
             prefetchedKeys[i] = new Slice();
         }
@@ -307,8 +307,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
                 count++;
             }
         }
-        access.begin(batch.database(first), Access.BEFORE_ALL);
-        access.touch(prefetchedKeys, count);
+        access.begin(batch.database(first), Access.BEFORE_ANY_EXPIRY);
+        access.prefetch(prefetchedKeys, count);
     }
 
     private void growArguments(int count) {
@@ -421,14 +421,14 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     private void runHeld(Command command, Handler handler) {
-        access.begin(session.db(), Access.BEFORE_ALL);
+        access.begin(session.db(), Access.BEFORE_ANY_EXPIRY);
         if (MemoryCeiling.PROCESS.isOverbooked()) {
             handOffLoop();
         }
         call.memory().awaitRoom(0);
         // Clients may have taken the heap while the command waited for its locks.
         access.requireReplicaHeap((long) CommandMemory.ARGUMENT_BYTES * call.count());
-        access.watching(isServed && (notifier.isNeeded() || waits.isActive()));
+        access.setReportsChanges(isServed && (notifier.isNeeded() || waits.isActive()));
         if (call.count() > LoopLimits.ARGUMENTS_MAX) {
             handOffLoop();
         }
@@ -445,7 +445,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             session.reply().clear();
             if (call.count() > ARGUMENTS_KEPT_MAX) {
                 positions.clear();
-                access.forgetSources();
+                access.releaseSourceArrays();
             }
         }
     }
@@ -516,7 +516,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     private boolean exists(int database, Slice key) {
         access.begin(database, access.nowMs());
-        return access.keys().encoding(key) != null;
+        return access.keys().encodingName(key) != null;
     }
 
     @Override
@@ -524,7 +524,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         if (isServed) {
             notifier.swap(one, other, this::exists);
         } else {
-            keyspace.exchangeLocked(one, other);
+            keyspace.swapDatabasesLocked(one, other);
         }
     }
 

@@ -64,7 +64,7 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
             throw CommandException.NOT_FROM_SCRIPT;
         }
         call.begin(session, command, arguments, count);
-        access.begin(session.db(), Access.BEFORE_ALL);
+        access.begin(session.db(), Access.BEFORE_ANY_EXPIRY);
         Applier.run(command, command.handler, call);
     }
 

@@ -19,14 +19,14 @@ public final class KeyspaceSection implements InfoSection {
 
     @Override
     public void write(InfoLines to) {
-        for (int db = 0; db < keyspace.databases(); db++) {
+        for (int db = 0; db < keyspace.databaseCount(); db++) {
             long keys = keyspace.size(db);
             if (keys > 0) {
-                long keysWithExpiry = keyspace.timedHashes(db);
+                long keysWithExpiry = keyspace.fieldExpiryHashCount(db);
                 // Old monitoring tools do not understand the last field, which Redis has since 7.4.
                 to.line(
                         "db" + db,
-                        "keys=" + keys + ",expires=" + keyspace.volatileKeys(db) + ",avg_ttl=0"
+                        "keys=" + keys + ",expires=" + keyspace.volatileKeyCount(db) + ",avg_ttl=0"
                                 + (keysWithExpiry > 0 ? ",subexpiry=" + keysWithExpiry : ""));
             }
         }

@@ -40,7 +40,7 @@ public final class SelectCommands implements Family {
         if (state.isClusterEnabled() && index != 0) {
             throw CommandException.error("SELECT is not allowed in cluster mode");
         }
-        if (index < 0 || index >= keyspace.databases()) {
+        if (index < 0 || index >= keyspace.databaseCount()) {
             throw DB_INDEX_OUT_OF_RANGE;
         }
         call.useDatabase(index);

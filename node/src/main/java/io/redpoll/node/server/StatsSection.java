@@ -132,8 +132,8 @@ public final class StatsSection implements InfoSection {
             to.line(name, 0);
         }
         var defrag = currentDefrag.get();
-        to.line("active_defrag_hits", defrag.moved())
-                .line("active_defrag_misses", defrag.stayed())
+        to.line("active_defrag_hits", defrag.blocksMoved())
+                .line("active_defrag_misses", defrag.blocksStayed())
                 .line("active_defrag_key_hits", defrag.keysMoved())
                 .line("active_defrag_key_misses", defrag.keysStayed())
                 .line("total_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.totalNs()))

@@ -14,7 +14,7 @@ import io.redpoll.platform.bytes.Slice;
 public final class Access extends RecordAccess {
     /// A time at which no key has expired. Used for replay and on replicas, because only the master decides when keys
     /// are deleted.
-    public static final long BEFORE_ALL = ExpiryTime.BEFORE_ALL;
+    public static final long BEFORE_ANY_EXPIRY = ExpiryTime.BEFORE_ANY_EXPIRY;
 
     private final Keyspace keyspace;
     private final Databases databases;
@@ -39,7 +39,7 @@ public final class Access extends RecordAccess {
         this.keyspace = keyspace;
         this.databases = databases;
         this.prefetcher = new Prefetcher(slab);
-        var members = MemberTable.segments(cache());
+        var members = MemberTable.newSegmentedTable(cache());
         var fieldExpiry = new FieldExpiry(this, members);
         this.strings = new Strings(this);
         this.bitmaps = new Bitmaps(this, strings);
@@ -109,20 +109,20 @@ public final class Access extends RecordAccess {
     /// no lock.
     ///
     /// @param count how many of `keys` to use
-    public void touch(Slice[] keys, int count) {
-        prefetcher.touch(table().database(), keys, count);
+    public void prefetch(Slice[] keys, int count) {
+        prefetcher.prefetch(table().database(), keys, count);
     }
 
     /// Announces that about this many keys will be added to a slot, so that new tables have room for them.
     ///
-    /// @param keys 0 if unknown
-    public void expect(long keys) {
-        table().expect(Math.clamp(keys, 1, Integer.MAX_VALUE));
+    /// @param keyCount 0 if unknown
+    public void expectKeysInSlot(long keyCount) {
+        table().setInitialCapacity(Math.clamp(keyCount, 1, Integer.MAX_VALUE));
     }
 
     /// Waits while the process lacks room for this many bytes and deleted values are still being freed. For writes
     /// that cannot be refused: their master may have had more time to free those values.
-    public void awaitRoom(long bytes) {
+    public void awaitFreeMemory(long bytes) {
         keyspace.reclaimer().awaitRoom(bytes);
         if (changes() == 0) {
             requireLoadRoom(bytes);
@@ -131,7 +131,7 @@ public final class Access extends RecordAccess {
 
     /// Throws if this many more bytes would take a load or a replica above its [LoadLimit].
     public void requireLoadRoom(long bytes) {
-        keyspace.loadLimit().require(bytes);
+        keyspace.loadLimit().requireRoom(bytes);
     }
 
     /// Counts a database as used; returns false if it is a new one, and the memory limit allows no more.
@@ -163,7 +163,7 @@ public final class Access extends RecordAccess {
 
     /// Like [#requireLoadRoom(long)], for memory that is not data.
     public void requireUnswappedRoom(long bytes) {
-        keyspace.loadLimit().requireUnswapped(bytes);
+        keyspace.loadLimit().requireUnswappedRoom(bytes);
     }
 
     /// Frees the memory blocks that the thread has cached but does not currently need.
@@ -172,15 +172,15 @@ public final class Access extends RecordAccess {
     }
 
     /// Releases the heap memory that a command with very many source keys has allocated.
-    public void forgetSources() {
+    public void releaseSourceArrays() {
         bitmaps.begin();
-        sortedSets.sources();
+        sortedSets.beginSources();
     }
 
     /// Frees the thread's cached memory; nothing may be called afterwards.
     public void close() {
         cache().close();
-        keyspace.forget(this);
+        keyspace.unregisterAccess(this);
     }
 
     /// After an eviction has failed: a slot with evictable keys that a slow command had locked; -1 if it met none.
@@ -198,10 +198,10 @@ public final class Access extends RecordAccess {
 
     /// Creates a walk that moves all data out of the regions that are being emptied.
     ///
-    /// @param freed another memory cache of the thread, for freeing the old blocks
-    /// @param between called periodically while no lock is held
-    DefragWalk defragWalk(SlabCache freed, Evacuation evacuation, Runnable between) {
+    /// @param oldBlockCache another memory cache of the thread, for freeing the old blocks
+    /// @param betweenSteps called periodically while no lock is held
+    DefragWalk newDefragWalk(SlabCache oldBlockCache, Evacuation evacuation, Runnable betweenSteps) {
         cache().releaseCachedBlocks();
-        return new DefragWalk(databases, table(), cache(), freed, evacuation, between);
+        return new DefragWalk(databases, table(), cache(), oldBlockCache, evacuation, betweenSteps);
     }
 }

@@ -42,17 +42,17 @@ public enum BitOperation {
             }
             // DIFF1 and ANDOR first combine the other sources.
             int first = this == DIFF1 || this == ANDOR ? 1 : 0;
-            start(sources[first], lengths[first], result, from, to);
+            copyFirstSource(sources[first], lengths[first], result, from, to);
             for (int i = first + 1; i < count; i++) {
-                fold(sources[i], Math.clamp(lengths[i], from, to), result, from, to);
+                combineSource(sources[i], Math.clamp(lengths[i], from, to), result, from, to);
             }
             if (first == 1 || this == NOT) {
-                finish(sources[0], Math.clamp(lengths[0], from, to), result, from, to);
+                combineFirstSourceLast(sources[0], Math.clamp(lengths[0], from, to), result, from, to);
             }
         }
     }
 
-    private static void start(long source, int length, long result, int from, int to) {
+    private static void copyFirstSource(long source, int length, long result, int from, int to) {
         int end = Math.clamp(length, from, to);
         Memory.copy(source + from, result + from, end - from);
         Memory.fill(result + end, to - end, (byte) 0);
@@ -61,20 +61,20 @@ public enum BitOperation {
     /// Combines another source with the result.
     ///
     /// @param end the offset at which the source ends, clamped to the current piece
-    private void fold(long source, int end, long result, int from, int to) {
+    private void combineSource(long source, int end, long result, int from, int to) {
         switch (this) {
             case AND -> and(source, end, result, from, to);
             case XOR -> xor(source, end, result, from);
-            case DIFF -> without(source, end, result, from);
+            case DIFF -> andNot(source, end, result, from);
             default -> or(source, end, result, from);
         }
     }
 
     /// Combines the first source with the result, for operations that need it last.
-    private void finish(long source, int end, long result, int from, int to) {
+    private void combineFirstSourceLast(long source, int end, long result, int from, int to) {
         switch (this) {
             case NOT -> not(result, from, to);
-            case DIFF1 -> without(source, end, result, from);
+            case DIFF1 -> andNot(source, end, result, from);
             default -> and(source, end, result, from, to);
         }
     }
@@ -110,7 +110,7 @@ public enum BitOperation {
         }
     }
 
-    private static void without(long source, int end, long result, int from) {
+    private static void andNot(long source, int end, long result, int from) {
         int at = from;
         for (; at + 8 <= end; at += 8) {
             Memory.putLong(result + at, Memory.getLong(result + at) & ~Memory.getLong(source + at));
@@ -136,7 +136,7 @@ public enum BitOperation {
             long inAny = 0;
             long inSeveral = 0;
             for (int i = 0; i < count; i++) {
-                long word = word(sources[i], lengths[i], at);
+                long word = zeroPaddedWord(sources[i], lengths[i], at);
                 inSeveral |= inAny & word;
                 inAny |= word;
             }
@@ -155,7 +155,7 @@ public enum BitOperation {
     }
 
     /// Eight bytes of a source, with zeros after its end.
-    private static long word(long source, int length, int at) {
+    private static long zeroPaddedWord(long source, int length, int at) {
         if (at + 8 <= length) {
             return Memory.getLong(source + at);
         }

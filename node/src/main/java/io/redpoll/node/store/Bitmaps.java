@@ -15,11 +15,11 @@ public final class Bitmaps {
     private final SlabCache cache;
     private final Strings strings;
     private final Slice value = new Slice();
-    private boolean isGrown;
+    private boolean wasValueExtended;
 
-    private long[] sources = new long[8];
-    private int[] lengths = new int[8];
-    private int count;
+    private long[] sourceAddresses = new long[8];
+    private int[] sourceLengths = new int[8];
+    private int sourceCount;
 
     Bitmaps(RecordAccess access, Strings strings) {
         this.access = access;
@@ -34,81 +34,81 @@ public final class Bitmaps {
     /// @param offset from 0
     /// @param bit 0 or 1
     /// @return the former bit
-    public int set(Slice key, long offset, int bit) {
-        long record = strings.claim(key);
+    public int setBit(Slice key, long offset, int bit) {
+        long record = strings.findForWrite(key);
         int length = record == 0 ? 0 : KeyRecord.valueLength(record);
         if (offset >>> 3 >= length) {
-            record = grow(key, record, (offset >>> 3) + 1);
+            record = extendWithZeros(key, record, (offset >>> 3) + 1);
             Bits.put(KeyRecord.valueAddress(record), offset, bit);
-            access.changed(key, Event.SETBIT);
+            access.reportChange(key, Event.SETBIT);
             return 0;
         }
         long address = KeyRecord.valueAddress(record);
         int before = Bits.get(address, offset);
         if (before != bit) {
-            KeyRecord.setKind(record, Strings.EDITED);
+            KeyRecord.setKind(record, Strings.EDITED_KIND);
             Bits.put(address, offset, bit);
-            access.changed(key, Event.SETBIT);
+            access.reportChange(key, Event.SETBIT);
         }
         return before;
     }
 
     /// Returns a key's value for the caller to change in place. If it has fewer than `bits` bits, it is extended with
-    /// zero bytes; a missing key is created. The caller must call [#written(Slice, boolean)] next.
-    public Slice writable(Slice key, long bits) {
-        long record = strings.claim(key);
+    /// zero bytes; a missing key is created. The caller must call [#endEdit(Slice, boolean)] next.
+    public Slice beginEdit(Slice key, long bits) {
+        long record = strings.findForWrite(key);
         long needed = (bits + 7) >>> 3;
-        isGrown = record == 0 || KeyRecord.valueLength(record) < needed;
-        if (isGrown) {
-            record = grow(key, record, needed);
+        wasValueExtended = record == 0 || KeyRecord.valueLength(record) < needed;
+        if (wasValueExtended) {
+            record = extendWithZeros(key, record, needed);
         } else {
-            KeyRecord.setKind(record, Strings.EDITED);
+            KeyRecord.setKind(record, Strings.EDITED_KIND);
         }
         return KeyRecord.value(record, value);
     }
 
-    /// Completes a change that [#writable(Slice, long)] began.
+    /// Completes a change that [#beginEdit(Slice, long)] began.
     ///
     /// @param isChanged whether the caller changed a bit; if the value was extended, that always counts as a change
-    public void written(Slice key, boolean isChanged) {
-        if (isChanged || isGrown) {
-            access.changed(key, Event.SETBIT);
+    public void endEdit(Slice key, boolean isChanged) {
+        if (isChanged || wasValueExtended) {
+            access.reportChange(key, Event.SETBIT);
         }
     }
 
-    private long grow(Slice key, long record, long length) {
+    private long extendWithZeros(Slice key, long record, long length) {
         int before = record == 0 ? 0 : KeyRecord.valueLength(record);
         long grown = record == 0 ? strings.create(key, length) : table.resize(record, length, true);
-        KeyRecord.setKind(grown, Strings.EDITED);
+        KeyRecord.setKind(grown, Strings.EDITED_KIND);
         Memory.fill(KeyRecord.valueAddress(grown) + before, length - before, (byte) 0);
         return grown;
     }
 
     /// Clears the list of sources.
     public void begin() {
-        count = 0;
-        if (sources.length > ScoredSources.KEPT_MAX) {
-            sources = new long[8];
-            lengths = new int[8];
+        sourceCount = 0;
+        if (sourceAddresses.length > ScoredSources.REUSED_ARRAY_LENGTH_MAX) {
+            sourceAddresses = new long[8];
+            sourceLengths = new int[8];
         }
     }
 
-    /// Adds a source for [#combine(BitOperation, Slice)]; a missing key counts as an empty string.
-    public void source(Slice key) {
-        if (count == sources.length) {
-            sources = Arrays.copyOf(sources, count * 2);
-            lengths = Arrays.copyOf(lengths, count * 2);
+    /// Adds a source for [#combineSourcesInto(BitOperation, Slice)]; a missing key counts as an empty string.
+    public void addSource(Slice key) {
+        if (sourceCount == sourceAddresses.length) {
+            sourceAddresses = Arrays.copyOf(sourceAddresses, sourceCount * 2);
+            sourceLengths = Arrays.copyOf(sourceLengths, sourceCount * 2);
         }
-        long record = access.readToStore(key, Type.STRING);
-        sources[count] = record == 0 ? 0 : KeyRecord.valueAddress(record);
-        lengths[count++] = record == 0 ? 0 : KeyRecord.valueLength(record);
+        long record = access.readSourceForWrite(key, Type.STRING);
+        sourceAddresses[sourceCount] = record == 0 ? 0 : KeyRecord.valueAddress(record);
+        sourceLengths[sourceCount++] = record == 0 ? 0 : KeyRecord.valueLength(record);
     }
 
     /// Total size of all sources in bytes.
-    public long bytes() {
+    public long totalSourceBytes() {
         long bytes = 0;
-        for (int i = 0; i < count; i++) {
-            bytes += lengths[i];
+        for (int i = 0; i < sourceCount; i++) {
+            bytes += sourceLengths[i];
         }
         return bytes;
     }
@@ -116,38 +116,38 @@ public final class Bitmaps {
     /// Stores the result of the operation, and replaces any value of the key; deletes the key if all sources are empty.
     ///
     /// @return the length of the result
-    public int combine(BitOperation operation, Slice key) {
+    public int combineSourcesInto(BitOperation operation, Slice key) {
         int length = 0;
-        for (int i = 0; i < count; i++) {
-            length = Math.max(length, lengths[i]);
+        for (int i = 0; i < sourceCount; i++) {
+            length = Math.max(length, sourceLengths[i]);
         }
-        access.allocating(2L * length);
-        long record = access.claim(key);
+        access.beforeAllocation(2L * length);
+        long record = access.findForWrite(key);
         if (length == 0) {
             if (record != 0) {
                 table.remove();
-                access.changed(key, Event.DEL);
+                access.reportChange(key, Event.DEL);
             }
             return 0;
         }
         if (record != 0) {
-            access.overwriting(key, record, Type.STRING);
+            access.reportOverwrite(key, record, Type.STRING);
         }
         if (record != 0 && isSource(KeyRecord.valueAddress(record))) {
             long result = cache.allocate(length);
-            operation.apply(sources, lengths, count, result, length);
-            Memory.copy(result, replace(key, record, length), length);
+            operation.apply(sourceAddresses, sourceLengths, sourceCount, result, length);
+            Memory.copy(result, replaceValue(key, record, length), length);
             cache.free(result, length);
         } else {
-            operation.apply(sources, lengths, count, replace(key, record, length), length);
+            operation.apply(sourceAddresses, sourceLengths, sourceCount, replaceValue(key, record, length), length);
         }
-        access.changed(key, Event.SET);
+        access.reportChange(key, Event.SET);
         return length;
     }
 
     private boolean isSource(long address) {
-        for (int i = 0; i < count; i++) {
-            if (sources[i] == address) {
+        for (int i = 0; i < sourceCount; i++) {
+            if (sourceAddresses[i] == address) {
                 return true;
             }
         }
@@ -155,11 +155,11 @@ public final class Bitmaps {
     }
 
     /// Replaces the value; returns the address at which the new one must be written.
-    private long replace(Slice key, long record, int length) {
+    private long replaceValue(Slice key, long record, int length) {
         long replaced = record == 0
                 ? strings.create(key, length)
                 : table.replace(record, key, Type.STRING, length, Strings.NO_EXPIRY);
-        KeyRecord.setKind(replaced, Strings.EDITED);
+        KeyRecord.setKind(replaced, Strings.EDITED_KIND);
         return KeyRecord.valueAddress(replaced);
     }
 }

@@ -21,7 +21,7 @@ public final class Bits {
     }
 
     /// Number of set bits from `from` (inclusive) to `to` (exclusive).
-    public static long count(long address, long from, long to) {
+    public static long countSetBits(long address, long from, long to) {
         if (from >= to) {
             return 0;
         }
@@ -45,7 +45,7 @@ public final class Bits {
     /// The index of the first bit that equals `bit`, from `from` (inclusive) to `to` (exclusive); -1 if there is none.
     ///
     /// @param bit 0 or 1
-    public static long position(long address, int bit, long from, long to) {
+    public static long indexOfFirst(long address, int bit, long from, long to) {
         if (from >= to) {
             return -1;
         }
@@ -56,7 +56,7 @@ public final class Bits {
         while (at < last) {
             int found = (int) (Memory.getByte(at) ^ flip) & mask;
             if (found != 0) {
-                return offset(address, at, found);
+                return offsetOfHighestSetBit(address, at, found);
             }
             mask = 0xff;
             at++;
@@ -68,17 +68,17 @@ public final class Bits {
             }
         }
         int found = (int) (Memory.getByte(at) ^ flip) & mask & tailMask(to);
-        return found == 0 ? -1 : offset(address, at, found);
+        return found == 0 ? -1 : offsetOfHighestSetBit(address, at, found);
     }
 
     /// The bits from `offset` on as a number, its highest bit first; bits after the end of the bytes are 0.
     ///
     /// @param length the number of bytes at `address`
     /// @param bits 1–64
-    public static long field(long address, int length, long offset, int bits) {
+    public static long getField(long address, int length, long offset, int bits) {
         long first = offset >>> 3;
         int shift = (int) (offset & 7);
-        long number = word(address, length, first) << shift;
+        long number = bigEndianWord(address, length, first) << shift;
         if (shift + bits > 64 && first + 8 < length) {
             number |= (Memory.getByte(address + first + 8) & 0xff) >>> (8 - shift);
         }
@@ -103,7 +103,7 @@ public final class Bits {
     }
 
     /// Eight bytes from `first` on as a number, the first byte as the highest.
-    private static long word(long address, int length, long first) {
+    private static long bigEndianWord(long address, int length, long first) {
         if (first + 8 <= length) {
             return Long.reverseBytes(Memory.getLong(address + first));
         }
@@ -124,7 +124,7 @@ public final class Bits {
         return (0xff << (-to & 7)) & 0xff;
     }
 
-    private static long offset(long address, long at, int found) {
+    private static long offsetOfHighestSetBit(long address, long at, int found) {
         return ((at - address) << 3) + Integer.numberOfLeadingZeros(found) - 24;
     }
 }

@@ -10,15 +10,15 @@ final class Cardinality {
     private static final double ALPHA = 0.7213475204444817;
 
     /// The number of hash bits in which runs of zeros are counted. The largest value of a register is one more.
-    private static final int LONGEST = 50;
+    private static final int ZERO_RUN_BITS_MAX = 50;
 
     private Cardinality() {}
 
     /// @param histogram the number of registers that have each value (run length), starting with 0
     static long of(int[] histogram) {
         double registers = HyperLogLogSketch.REGISTERS;
-        double z = registers * tau((registers - histogram[LONGEST + 1]) / registers);
-        for (int run = LONGEST; run >= 1; run--) {
+        double z = registers * tau((registers - histogram[ZERO_RUN_BITS_MAX + 1]) / registers);
+        for (int run = ZERO_RUN_BITS_MAX; run >= 1; run--) {
             z = (z + histogram[run]) * 0.5;
         }
         z += registers * sigma(histogram[0] / registers);

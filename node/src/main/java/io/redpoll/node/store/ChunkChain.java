@@ -24,11 +24,11 @@ import io.redpoll.platform.process.MemoryCeiling;
 ///
 /// One object for each thread; the slot is locked.
 final class ChunkChain {
-    static final int HOME_BYTES = 32;
+    static final int HEADER_BYTES = 32;
 
-    private static final int TAIL = 8;
-    private static final int COUNT = 16;
-    private static final int CHUNKS = 24;
+    private static final int TAIL_OFFSET = 8;
+    private static final int ELEMENT_COUNT_OFFSET = 16;
+    private static final int CHUNK_COUNT_OFFSET = 24;
 
     /// A chunk shrinks if it is this many times as large as its content. It must exceed 2, because chunks double.
     private static final int SPARSE_FACTOR = 3;
@@ -38,66 +38,66 @@ final class ChunkChain {
     private static final int NEARLY_EMPTY_FACTOR = 16;
 
     private final SlabCache cache;
-    private long home;
-    private int bytesMax;
-    private int entriesMax;
+    private long header;
+    private int chunkBytesMax;
+    private int chunkEntriesMax;
 
     ChunkChain(SlabCache cache) {
         this.cache = cache;
     }
 
-    /// Creates an empty chain at an address with [#HOME_BYTES] bytes. Open it next.
-    static void create(long home) {
-        Memory.putLong(home, 0);
-        Memory.putLong(home + TAIL, 0);
-        Memory.putLong(home + COUNT, 0);
-        Memory.putLong(home + CHUNKS, 0);
+    /// Creates an empty chain at an address with [#HEADER_BYTES] bytes. Open it next.
+    static void create(long header) {
+        Memory.putLong(header, 0);
+        Memory.putLong(header + TAIL_OFFSET, 0);
+        Memory.putLong(header + ELEMENT_COUNT_OFFSET, 0);
+        Memory.putLong(header + CHUNK_COUNT_OFFSET, 0);
     }
 
-    /// @param bytesMax the maximum size of a chunk, unless it has only one element
-    /// @param entriesMax the maximum number of elements in a chunk
-    void open(long home, int bytesMax, int entriesMax) {
-        this.home = home;
-        this.bytesMax = bytesMax;
-        this.entriesMax = entriesMax;
+    /// @param chunkBytesMax the maximum size of a chunk, unless it has only one element
+    /// @param chunkEntriesMax the maximum number of elements in a chunk
+    void open(long header, int chunkBytesMax, int chunkEntriesMax) {
+        this.header = header;
+        this.chunkBytesMax = chunkBytesMax;
+        this.chunkEntriesMax = chunkEntriesMax;
     }
 
-    static long head(long home) {
-        return Memory.getLong(home);
+    static long head(long header) {
+        return Memory.getLong(header);
     }
 
-    static long tail(long home) {
-        return Memory.getLong(home + TAIL);
+    static long tail(long header) {
+        return Memory.getLong(header + TAIL_OFFSET);
     }
 
-    static long count(long home) {
-        return Memory.getLong(home + COUNT);
+    static long elementCount(long header) {
+        return Memory.getLong(header + ELEMENT_COUNT_OFFSET);
     }
 
-    static int chunks(long home) {
-        return Memory.getInt(home + CHUNKS);
+    static int chunkCount(long header) {
+        return Memory.getInt(header + CHUNK_COUNT_OFFSET);
     }
 
-    private void add(int elements) {
-        Memory.putLong(home + COUNT, count(home) + elements);
+    private void addToElementCount(int elements) {
+        Memory.putLong(header + ELEMENT_COUNT_OFFSET, elementCount(header) + elements);
     }
 
     void push(boolean atHead, Slice value) {
         int bytes = Listpack.entryBytes(value);
-        long end = atHead ? head(home) : tail(home);
+        long end = atHead ? head(header) : tail(header);
         if (end == 0) {
-            end = link(create(bytes, atHead), 0, 0);
-        } else if (!fits(end, bytes)) {
+            end = link(allocateChunk(bytes, atHead), 0, 0);
+        } else if (!hasRoomForEntry(end, bytes)) {
             end = shrinkToFit(end);
-            end = atHead ? link(create(bytes, true), 0, end) : link(create(bytes, false), end, 0);
+            end = atHead ? link(allocateChunk(bytes, true), 0, end) : link(allocateChunk(bytes, false), end, 0);
         } else {
             end = ensureRoom(end, bytes, atHead);
         }
-        put(end, atHead, value);
-        add(1);
+        pushIntoChunk(end, atHead, value);
+        addToElementCount(1);
     }
 
-    private static void put(long chunk, boolean atHead, Slice value) {
+    private static void pushIntoChunk(long chunk, boolean atHead, Slice value) {
         if (atHead) {
             ListChunk.insertFirst(chunk, value);
         } else {
@@ -106,39 +106,40 @@ final class ChunkChain {
         }
     }
 
-    private boolean fits(long chunk, int entryBytes) {
-        return ListChunk.count(chunk) < entriesMax && ListChunk.usedBytes(chunk) + (long) entryBytes <= bytesMax;
+    private boolean hasRoomForEntry(long chunk, int entryBytes) {
+        return ListChunk.count(chunk) < chunkEntriesMax
+                && ListChunk.usedBytes(chunk) + (long) entryBytes <= chunkBytesMax;
     }
 
-    private long create(int entryBytes, boolean inFront) {
+    private long allocateChunk(int entryBytes, boolean inFront) {
         long chunk = ListChunk.create(
                 cache, blockBytes(ListChunk.HEADER_BYTES + (long) Listpack.EMPTY_BYTES + entryBytes), inFront);
-        Memory.putInt(home + CHUNKS, chunks(home) + 1);
+        Memory.putInt(header + CHUNK_COUNT_OFFSET, chunkCount(header) + 1);
         return chunk;
     }
 
     /// The size of the block for this many bytes. Large ones get no extra room, because they do not grow.
     private int blockBytes(long bytes) {
-        return Math.toIntExact(bytes <= bytesMax ? SizeClass.roundUp(bytes) : bytes);
+        return Math.toIntExact(bytes <= chunkBytesMax ? SizeClass.roundUp(bytes) : bytes);
     }
 
     /// Links a chunk between two neighbours, or at an end if one of them is 0.
     private long link(long chunk, long previous, long next) {
         ListChunk.setPrevious(chunk, previous);
         ListChunk.setNext(chunk, next);
-        connect(previous, next, chunk, chunk);
+        relinkNeighbours(previous, next, chunk, chunk);
         return chunk;
     }
 
     /// Makes the previous chunk point to `first`, and the next one to `last`.
-    private void connect(long previous, long next, long first, long last) {
+    private void relinkNeighbours(long previous, long next, long first, long last) {
         if (previous == 0) {
-            Memory.putLong(home, first);
+            Memory.putLong(header, first);
         } else {
             ListChunk.setNext(previous, first);
         }
         if (next == 0) {
-            Memory.putLong(home + TAIL, last);
+            Memory.putLong(header + TAIL_OFFSET, last);
         } else {
             ListChunk.setPrevious(next, last);
         }
@@ -147,8 +148,8 @@ final class ChunkChain {
     private void removeChunk(long chunk) {
         long previous = ListChunk.previous(chunk);
         long next = ListChunk.next(chunk);
-        connect(previous, next, next, previous);
-        Memory.putInt(home + CHUNKS, chunks(home) - 1);
+        relinkNeighbours(previous, next, next, previous);
+        Memory.putInt(header + CHUNK_COUNT_OFFSET, chunkCount(header) - 1);
         ListChunk.free(cache, chunk);
     }
 
@@ -164,20 +165,23 @@ final class ChunkChain {
             return chunk;
         }
         long needed = ListChunk.usedBytes(chunk) + (long) bytes;
-        return resize(chunk, blockBytes(Math.max(needed, Math.min(2L * ListChunk.bytes(chunk), bytesMax))), inFront);
+        return resize(
+                chunk,
+                blockBytes(Math.max(needed, Math.min(2L * ListChunk.blockBytes(chunk), chunkBytesMax))),
+                inFront);
     }
 
     /// Removes unneeded room from a chunk. Returns the chunk, or a smaller one that replaces it.
     private long shrinkToFit(long chunk) {
         int used = ListChunk.usedBytes(chunk);
-        return SizeClass.of(used) < SizeClass.of(ListChunk.bytes(chunk))
+        return SizeClass.of(used) < SizeClass.of(ListChunk.blockBytes(chunk))
                 ? resize(chunk, blockBytes(used), false)
                 : chunk;
     }
 
     /// A replay divides a list into other chunks than its master. So the room must not depend much on former contents.
     private void shrinkIfSparse(long chunk, int factor) {
-        if (ListChunk.usedBytes(chunk) < ListChunk.bytes(chunk) / factor) {
+        if (ListChunk.usedBytes(chunk) < ListChunk.blockBytes(chunk) / factor) {
             shrinkToFit(chunk);
         }
     }
@@ -185,14 +189,14 @@ final class ChunkChain {
     private long resize(long chunk, int bytes, boolean inFront) {
         long resized = ListChunk.create(cache, bytes, inFront);
         ListChunk.copy(chunk, resized, inFront);
-        connect(ListChunk.previous(chunk), ListChunk.next(chunk), resized, resized);
+        relinkNeighbours(ListChunk.previous(chunk), ListChunk.next(chunk), resized, resized);
         ListChunk.free(cache, chunk);
         return resized;
     }
 
     /// Removes the first or the last element, which must exist.
     void pop(boolean atHead) {
-        long end = atHead ? head(home) : tail(home);
+        long end = atHead ? head(header) : tail(header);
         if (ListChunk.count(end) == 1) {
             removeChunk(end);
         } else if (atHead) {
@@ -203,19 +207,19 @@ final class ChunkChain {
             Listpack.remove(listpack, Listpack.last(listpack), 1);
             shrinkIfSparse(end, SPARSE_FACTOR);
         }
-        add(-1);
+        addToElementCount(-1);
     }
 
     /// Removes this many elements at one end, whole chunks at once. The list must have at least that many.
     void trim(boolean atHead, long elements) {
         long left = elements;
         while (left > 0) {
-            long end = atHead ? head(home) : tail(home);
+            long end = atHead ? head(header) : tail(header);
             int count = ListChunk.count(end);
             if (count <= left) {
                 removeChunk(end);
                 left -= count;
-                Memory.putLong(home + COUNT, count(home) - count);
+                Memory.putLong(header + ELEMENT_COUNT_OFFSET, elementCount(header) - count);
                 continue;
             }
             int rest = (int) left;
@@ -226,7 +230,7 @@ final class ChunkChain {
                 Listpack.remove(listpack, Listpack.seek(listpack, count - rest), rest);
             }
             shrinkToFit(end);
-            add(-rest);
+            addToElementCount(-rest);
             left = 0;
         }
     }
@@ -234,25 +238,25 @@ final class ChunkChain {
     /// Fills an empty chain with the elements of a listpack.
     void fillFrom(long listpack) {
         int bytes = Listpack.bytes(listpack);
-        long chunk = link(create(bytes - Listpack.EMPTY_BYTES, false), 0, 0);
+        long chunk = link(allocateChunk(bytes - Listpack.EMPTY_BYTES, false), 0, 0);
         Memory.copy(listpack, ListChunk.listpack(chunk), bytes);
-        add(Listpack.count(listpack));
+        addToElementCount(Listpack.count(listpack));
     }
 
     /// Inserts a value before or after an element.
-    void insert(ListCursor place, boolean after, Slice value) {
-        long chunk = place.chunk;
-        long at = after ? place.entry + Listpack.bytesOf(place.entry) : place.entry;
+    void insert(ListCursor cursor, boolean after, Slice value) {
+        long chunk = cursor.chunk;
+        long at = after ? cursor.entry + Listpack.bytesOf(cursor.entry) : cursor.entry;
         insert(chunk, at, value);
-        add(1);
+        addToElementCount(1);
     }
 
-    private void insert(long chunk, long at, Slice value) {
+    private void insert(long chunk, long entryAddress, Slice value) {
         int bytes = Listpack.entryBytes(value);
         long listpack = ListChunk.listpack(chunk);
-        if (fits(chunk, bytes)) {
-            boolean isFirst = at == Listpack.start(listpack);
-            long offset = at - listpack;
+        if (hasRoomForEntry(chunk, bytes)) {
+            boolean isFirst = entryAddress == Listpack.start(listpack);
+            long offset = entryAddress - listpack;
             long withRoom = ensureRoom(chunk, bytes, isFirst);
             if (isFirst) {
                 ListChunk.insertFirst(withRoom, value);
@@ -263,11 +267,11 @@ final class ChunkChain {
         }
         long before = chunk;
         long after = ListChunk.next(chunk);
-        if (at == Listpack.start(listpack)) {
+        if (entryAddress == Listpack.start(listpack)) {
             before = ListChunk.previous(chunk);
             after = chunk;
-        } else if (at != Listpack.end(listpack)) {
-            after = split(chunk, at);
+        } else if (entryAddress != Listpack.end(listpack)) {
+            after = split(chunk, entryAddress);
             before = ListChunk.previous(after);
         }
         insertBetween(before, after, value, bytes);
@@ -275,12 +279,12 @@ final class ChunkChain {
 
     /// Inserts a value at the end of one chunk, at the start of the next one, or in a new chunk between them.
     private void insertBetween(long before, long after, Slice value, int bytes) {
-        if (before != 0 && fits(before, bytes)) {
-            put(ensureRoom(before, bytes, false), false, value);
-        } else if (after != 0 && fits(after, bytes)) {
-            put(ensureRoom(after, bytes, true), true, value);
+        if (before != 0 && hasRoomForEntry(before, bytes)) {
+            pushIntoChunk(ensureRoom(before, bytes, false), false, value);
+        } else if (after != 0 && hasRoomForEntry(after, bytes)) {
+            pushIntoChunk(ensureRoom(after, bytes, true), true, value);
         } else {
-            put(link(create(bytes, false), before, after), false, value);
+            pushIntoChunk(link(allocateChunk(bytes, false), before, after), false, value);
         }
     }
 
@@ -288,7 +292,7 @@ final class ChunkChain {
     private long split(long chunk, long from) {
         long listpack = ListChunk.listpack(chunk);
         int bytes = Listpack.bytesFrom(listpack, from);
-        long second = create(bytes - Listpack.EMPTY_BYTES, false);
+        long second = allocateChunk(bytes - Listpack.EMPTY_BYTES, false);
         Listpack.split(listpack, from, ListChunk.listpack(second));
         link(second, chunk, ListChunk.next(chunk));
         shrinkToFit(chunk);
@@ -296,20 +300,20 @@ final class ChunkChain {
     }
 
     /// Replaces the value of an element.
-    void set(ListCursor place, Slice value) {
-        long chunk = place.chunk;
-        int growth = Listpack.entryBytes(value) - Listpack.bytesOf(place.entry);
-        if (growth > 0 && ListChunk.count(chunk) > 1 && ListChunk.usedBytes(chunk) + (long) growth > bytesMax) {
-            Listpack.remove(ListChunk.listpack(chunk), place.entry, 1);
-            insert(chunk, place.entry, value);
+    void set(ListCursor cursor, Slice value) {
+        long chunk = cursor.chunk;
+        int growth = Listpack.entryBytes(value) - Listpack.bytesOf(cursor.entry);
+        if (growth > 0 && ListChunk.count(chunk) > 1 && ListChunk.usedBytes(chunk) + (long) growth > chunkBytesMax) {
+            Listpack.remove(ListChunk.listpack(chunk), cursor.entry, 1);
+            insert(chunk, cursor.entry, value);
             return;
         }
-        long offset = place.entry - ListChunk.listpack(chunk);
+        long offset = cursor.entry - ListChunk.listpack(chunk);
         long withRoom = growth > 0 ? ensureRoom(chunk, growth, false) : chunk;
         long listpack = ListChunk.listpack(withRoom);
         Listpack.replace(listpack, listpack + offset, value);
         long merged = growth < 0 ? mergeWithNeighbours(withRoom) : withRoom;
-        if (ListChunk.bytes(merged) > bytesMax) {
+        if (ListChunk.blockBytes(merged) > chunkBytesMax) {
             shrinkToFit(merged);
         } else {
             shrinkIfSparse(merged, SPARSE_FACTOR);
@@ -319,9 +323,9 @@ final class ChunkChain {
     /// Returns the chunk that then has the elements of this one.
     private long mergeWithNeighbours(long chunk) {
         long next = ListChunk.next(chunk);
-        long merged = fitTogether(chunk, next, bytesMax / 2) ? join(chunk, next) : chunk;
+        long merged = fitTogether(chunk, next, chunkBytesMax / 2) ? mergeChunks(chunk, next) : chunk;
         long previous = ListChunk.previous(merged);
-        return fitTogether(merged, previous, bytesMax / 2) ? join(previous, merged) : merged;
+        return fitTogether(merged, previous, chunkBytesMax / 2) ? mergeChunks(previous, merged) : merged;
     }
 
     /// Removes at most `countMax` elements of a chunk that are equal to a value. An empty chunk is removed; a small one
@@ -350,10 +354,10 @@ final class ChunkChain {
             } else {
                 long before = fromHead ? 0 : Listpack.previous(listpack, entry);
                 Listpack.remove(listpack, entry, 1);
-                entry = fromHead ? Listpack.orNone(entry) : before;
+                entry = fromHead ? Listpack.entryOrZero(entry) : before;
             }
         }
-        add(-removed);
+        addToElementCount(-removed);
         return removed;
     }
 
@@ -363,8 +367,8 @@ final class ChunkChain {
     void compact(long chunk, boolean withPrevious) {
         boolean isShortOfMemory = MemoryCeiling.PROCESS.isNearCeiling() || MemoryCeiling.PROCESS.isOverbooked();
         long other = withPrevious ? ListChunk.previous(chunk) : ListChunk.next(chunk);
-        if (fitTogether(chunk, other, bytesMax / (isShortOfMemory ? NEARLY_EMPTY_FACTOR : 2))) {
-            long joined = withPrevious ? join(other, chunk) : join(chunk, other);
+        if (fitTogether(chunk, other, chunkBytesMax / (isShortOfMemory ? NEARLY_EMPTY_FACTOR : 2))) {
+            long joined = withPrevious ? mergeChunks(other, chunk) : mergeChunks(chunk, other);
             shrinkIfSparse(joined, NEARLY_EMPTY_FACTOR);
         } else {
             shrinkIfSparse(chunk, isShortOfMemory ? NEARLY_EMPTY_FACTOR : 1);
@@ -375,10 +379,10 @@ final class ChunkChain {
     private boolean fitTogether(long one, long other, int bytes) {
         return other != 0
                 && (long) ListChunk.usedBytes(one) + ListChunk.usedBytes(other) <= bytes
-                && ListChunk.count(one) + (long) ListChunk.count(other) <= entriesMax;
+                && ListChunk.count(one) + (long) ListChunk.count(other) <= chunkEntriesMax;
     }
 
-    private long join(long chunk, long next) {
+    private long mergeChunks(long chunk, long next) {
         long other = ListChunk.listpack(next);
         long joined = ensureRoom(chunk, Listpack.bytes(other) - Listpack.EMPTY_BYTES, false);
         Listpack.append(ListChunk.listpack(joined), other);
@@ -391,32 +395,32 @@ final class ChunkChain {
     /// @param from how many chunks to skip at the head
     /// @return how many to skip next time; 0 at the end
     int move(BlockMover mover, int from, int count) {
-        long chunk = head(home);
+        long chunk = head(header);
         for (int i = 0; i < from && chunk != 0; i++) {
             chunk = ListChunk.next(chunk);
         }
         for (int i = 0; i < count && chunk != 0; i++) {
-            long moved = mover.move(chunk, ListChunk.bytes(chunk));
-            connect(ListChunk.previous(moved), ListChunk.next(moved), moved, moved);
+            long moved = mover.move(chunk, ListChunk.blockBytes(chunk));
+            relinkNeighbours(ListChunk.previous(moved), ListChunk.next(moved), moved, moved);
             chunk = ListChunk.next(moved);
         }
         return chunk == 0 ? 0 : from + count;
     }
 
     /// The memory of all chunks. Only the first `samples` chunks are measured.
-    static long bytes(long home, long samples) {
+    static long estimateChunkBytes(long header, long samples) {
         long bytes = 0;
         long sampled = 0;
-        for (long chunk = head(home); chunk != 0 && sampled < samples; chunk = ListChunk.next(chunk)) {
-            bytes += SizeClass.roundUp(ListChunk.bytes(chunk));
+        for (long chunk = head(header); chunk != 0 && sampled < samples; chunk = ListChunk.next(chunk)) {
+            bytes += SizeClass.roundUp(ListChunk.blockBytes(chunk));
             sampled++;
         }
-        return SizeEstimate.of(bytes, sampled, chunks(home));
+        return SizeEstimate.of(bytes, sampled, chunkCount(header));
     }
 
     /// Frees a chain with all its elements.
-    static void free(SlabCache cache, long home) {
-        long chunk = head(home);
+    static void free(SlabCache cache, long header) {
+        long chunk = head(header);
         while (chunk != 0) {
             long next = ListChunk.next(chunk);
             ListChunk.free(cache, chunk);
@@ -425,18 +429,18 @@ final class ChunkChain {
     }
 
     /// Completes a deep copy: after the bytes of a home were copied, duplicates the chunks that it points to.
-    static void copy(SlabCache cache, long home) {
+    static void copy(SlabCache cache, long header) {
         long last = 0;
-        for (long chunk = head(home); chunk != 0; chunk = ListChunk.next(chunk)) {
+        for (long chunk = head(header); chunk != 0; chunk = ListChunk.next(chunk)) {
             long copy = ListChunk.duplicate(cache, chunk);
             if (last == 0) {
-                Memory.putLong(home, copy);
+                Memory.putLong(header, copy);
             } else {
                 ListChunk.setNext(last, copy);
                 ListChunk.setPrevious(copy, last);
             }
             last = copy;
         }
-        Memory.putLong(home + TAIL, last);
+        Memory.putLong(header + TAIL_OFFSET, last);
     }
 }

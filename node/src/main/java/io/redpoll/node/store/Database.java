@@ -17,43 +17,43 @@ final class Database {
 
     /// How many databases have their arrays in the heap, where sums over all slots are fastest: 4 with the default
     /// heap. The other databases take memory only for the pages that are written.
-    private static final int IN_HEAP_MAX = Math.clamp(HeapBudget.COMMANDS.bytesMax() / 16 / ARRAY_BYTES, 1, 4);
+    private static final int HEAP_DATABASES_MAX = Math.clamp(HeapBudget.COMMANDS.bytesMax() / 16 / ARRAY_BYTES, 1, 4);
 
     final int number;
 
     /// For each slot: the [Segment] word of its only segment, or the [Directory] word if it has several; 0 if it is
     /// empty.
-    final SlotLongs words;
+    final SlotLongs tableRoots;
 
-    final SlotCounts counts;
-    final SlotCounts volatiles;
+    final SlotCounts keyCounts;
+    final SlotCounts volatileKeyCounts;
 
     /// For each slot: number of hashes with fields that expire.
-    final SlotCounts timedHashes;
+    final SlotCounts fieldExpiryHashCounts;
 
     /// For each slot: a lower bound for the expiry times of its keys and of the fields of its hashes.
     final SlotLongs earliest;
 
-    final ExpiryAlarm alarm;
+    final ExpiryAlarm expiryAlarm;
 
-    Database(int number, ExpiryAlarm alarm) {
+    Database(int number, ExpiryAlarm expiryAlarm) {
         this.number = number;
-        this.alarm = alarm;
-        boolean isInHeap = number < IN_HEAP_MAX;
-        words = new SlotLongs(isInHeap, 0);
-        counts = new SlotCounts(isInHeap);
-        volatiles = new SlotCounts(isInHeap);
-        timedHashes = new SlotCounts(isInHeap);
+        this.expiryAlarm = expiryAlarm;
+        boolean isInHeap = number < HEAP_DATABASES_MAX;
+        tableRoots = new SlotLongs(isInHeap, 0);
+        keyCounts = new SlotCounts(isInHeap);
+        volatileKeyCounts = new SlotCounts(isInHeap);
+        fieldExpiryHashCounts = new SlotCounts(isInHeap);
         earliest = new SlotLongs(isInHeap, ExpiryTime.NEVER);
     }
 
     long size() {
-        return counts.sum();
+        return keyCounts.sum();
     }
 
     /// Whether all keys are gone, but pages that were written for them are not.
     boolean hasUnneededPages() {
-        return words.hasPages() && size() == 0;
+        return tableRoots.hasPages() && size() == 0;
     }
 
     /// Bytes of the tables, without the records. Needs no lock, because it is an estimate: if a slot has several
@@ -61,9 +61,9 @@ final class Database {
     long tableBytes() {
         long bytes = 0;
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            long word = words.get(slot);
-            if (Directory.is(word)) {
-                bytes += Directory.blockBytes(word) + counts.get(slot) * SPLIT_SEGMENT_BYTES_PER_RECORD;
+            long word = tableRoots.get(slot);
+            if (Directory.isDirectory(word)) {
+                bytes += Directory.blockBytes(word) + keyCounts.get(slot) * SPLIT_SEGMENT_BYTES_PER_RECORD;
             } else if (word != 0) {
                 bytes += Segment.blockBytes(word);
             }
@@ -71,25 +71,25 @@ final class Database {
         return bytes;
     }
 
-    long volatileKeys() {
-        return volatiles.sum();
+    long volatileKeyCount() {
+        return volatileKeyCounts.sum();
     }
 
     /// A lower bound for the expiry times of all keys.
-    long earliest() {
+    long earliestExpiryMs() {
         return earliest.min();
     }
 
-    long timedHashes() {
-        return timedHashes.sum();
+    long fieldExpiryHashCount() {
+        return fieldExpiryHashCounts.sum();
     }
 
     /// Empties the database and returns the tables of its non-empty slots. All slots are locked.
-    long[] detach() {
+    long[] detachTables() {
         var detached = LongStream.builder();
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            if (words.get(slot) != 0) {
-                detached.add(words.get(slot));
+            if (tableRoots.get(slot) != 0) {
+                detached.add(tableRoots.get(slot));
             }
         }
         clear();
@@ -98,26 +98,26 @@ final class Database {
 
     /// A high database releases the arrays that it got by an exchange. Otherwise each load could add to them.
     void clear() {
-        boolean mayUseHeap = number < IN_HEAP_MAX;
-        words.clear(mayUseHeap);
-        counts.clear(mayUseHeap);
-        volatiles.clear(mayUseHeap);
-        timedHashes.clear(mayUseHeap);
+        boolean mayUseHeap = number < HEAP_DATABASES_MAX;
+        tableRoots.clear(mayUseHeap);
+        keyCounts.clear(mayUseHeap);
+        volatileKeyCounts.clear(mayUseHeap);
+        fieldExpiryHashCounts.clear(mayUseHeap);
         earliest.clear(mayUseHeap);
     }
 
     /// Takes over the content of another database, which is empty afterwards. All slots of both are locked.
-    void take(Database other) {
-        exchange(other);
+    void takeContentFrom(Database other) {
+        swapContentWith(other);
         other.clear();
     }
 
     /// Swaps the content of two databases, with its arrays or pages. All slots of both are locked.
-    void exchange(Database other) {
-        words.exchange(other.words);
-        counts.exchange(other.counts);
-        volatiles.exchange(other.volatiles);
-        timedHashes.exchange(other.timedHashes);
-        earliest.exchange(other.earliest);
+    void swapContentWith(Database other) {
+        tableRoots.swapWith(other.tableRoots);
+        keyCounts.swapWith(other.keyCounts);
+        volatileKeyCounts.swapWith(other.volatileKeyCounts);
+        fieldExpiryHashCounts.swapWith(other.fieldExpiryHashCounts);
+        earliest.swapWith(other.earliest);
     }
 }

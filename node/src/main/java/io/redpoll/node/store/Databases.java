@@ -26,17 +26,17 @@ final class Databases {
     private static final int TRIMMED_DATABASES_MAX = 128;
 
     private final AtomicReferenceArray<@Nullable Database> databases;
-    private final AtomicInteger usedDatabases = new AtomicInteger();
+    private final AtomicInteger usedDatabaseCount = new AtomicInteger();
     private final SlotLocks locks = new SlotLocks();
     private final ExpiryAlarm expiryAlarm = new ExpiryAlarm();
 
-    private volatile IntPredicate retained = slot -> false;
-    private volatile Supplier<Runnable> longHolds = () -> () -> {};
+    private volatile IntPredicate retainedSlots = slot -> false;
+    private volatile Supplier<Runnable> longLockHoldListener = () -> () -> {};
 
     // The snapshot in progress. Set with all slot locks held, and read with any one held. It is cleared without a lock
     // when it ends: by then all segments have its number, so no thread uses it.
     private volatile @Nullable Snapshot snapshot;
-    private long version;
+    private long snapshotVersion;
 
     Databases(int count) {
         this.databases = new AtomicReferenceArray<>(count);
@@ -62,7 +62,7 @@ final class Databases {
             return known;
         }
         if (databases.compareAndSet(number, null, new Database(number, expiryAlarm))) {
-            usedDatabases.incrementAndGet();
+            usedDatabaseCount.incrementAndGet();
         }
         return Objects.requireNonNull(databases.get(number));
     }
@@ -74,7 +74,7 @@ final class Databases {
 
     /// Creates a database if needed; returns false if it is a new one, and the memory limit allows no more.
     boolean tryUse(int number) {
-        if (databases.get(number) == null && usedDatabases.get() >= USED_DATABASES_MAX) {
+        if (databases.get(number) == null && usedDatabaseCount.get() >= USED_DATABASES_MAX) {
             return false;
         }
         get(number);
@@ -83,22 +83,22 @@ final class Databases {
 
     /// Takes over the content of other databases, which no other thread uses. These databases are empty, and all their
     /// slots are locked.
-    void takeAll(Databases other) {
+    void takeContentFrom(Databases other) {
         other.locks.lockAll();
         for (int number = 0; number < count(); number++) {
             var content = other.getIfPresent(number);
             if (content != null) {
-                get(number).take(content);
+                get(number).takeContentFrom(content);
             }
         }
-        version = Math.max(version, other.version);
+        snapshotVersion = Math.max(snapshotVersion, other.snapshotVersion);
         other.locks.unlockAll();
-        expiryAlarm.ring();
+        expiryAlarm.wakeExpiryThread();
     }
 
     /// Frees the pages of some databases whose keys were deleted one by one. Does nothing if a slot stays locked. The
     /// caller holds no slot lock.
-    void trimEmpty() {
+    void freePagesOfEmpty() {
         var emptied = IntStream.range(0, count())
                 .mapToObj(this::getIfPresent)
                 .filter(Objects::nonNull)
@@ -109,7 +109,7 @@ final class Databases {
             return;
         }
         int locked = 0;
-        while (locked < HashSlot.COUNT && locks.tryLock(locked, SlotLocks.PATIENCE_NS)) {
+        while (locked < HashSlot.COUNT && locks.tryLock(locked, SlotLocks.FIRST_LOCK_TIMEOUT_NS)) {
             locked++;
         }
         try {
@@ -121,13 +121,13 @@ final class Databases {
         }
     }
 
-    /// See [Keyspace#retain(IntPredicate)].
-    void retain(IntPredicate slots) {
-        retained = slots;
+    /// See [Keyspace#retainSlots(IntPredicate)].
+    void retainSlots(IntPredicate slots) {
+        retainedSlots = slots;
     }
 
     boolean isRetained(int slot) {
-        return retained.test(slot);
+        return retainedSlots.test(slot);
     }
 
     /// The snapshot in progress, or null. A slot must be locked.
@@ -137,8 +137,8 @@ final class Databases {
     }
 
     /// The snapshot number for new segments. A slot must be locked.
-    long version() {
-        return version;
+    long snapshotVersion() {
+        return snapshotVersion;
     }
 
     /// Begins a snapshot, and runs a task at that moment. All slots are locked.
@@ -148,8 +148,8 @@ final class Databases {
         if (snapshot != null) {
             throw new IllegalStateException("another snapshot is being made");
         }
-        version++;
-        var begun = new Snapshot(this, sink, version);
+        snapshotVersion++;
+        var begun = new Snapshot(this, sink, snapshotVersion);
         onStart.run();
         snapshot = begun;
         return begun;
@@ -168,23 +168,23 @@ final class Databases {
         }
     }
 
-    /// See [Keyspace#onLongHold(Supplier)].
-    void onLongHold(Supplier<Runnable> listener) {
-        longHolds = listener;
+    /// See [Keyspace#onLongLockHold(Supplier)].
+    void onLongLockHold(Supplier<Runnable> listener) {
+        longLockHoldListener = listener;
     }
 
     /// Runs a slow task. Meanwhile, other threads do not wait for a lock that the caller holds.
-    void holdForLong(int slot, Runnable task) {
+    void runAsLongLockHolder(int slot, Runnable task) {
         if (locks.isHeldForLong(slot)) {
             task.run();
             return;
         }
-        var end = longHolds.get();
-        locks.keepForLong(slot);
+        var end = longLockHoldListener.get();
+        locks.markHeldForLong(slot);
         try {
             task.run();
         } finally {
-            locks.keepBriefly(slot);
+            locks.markHeldBriefly(slot);
             end.run();
         }
     }

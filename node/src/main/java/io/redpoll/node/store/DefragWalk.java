@@ -23,10 +23,10 @@ final class DefragWalk {
     private final Databases databases;
     private final KeyTable table;
     private final SlabCache cache;
-    private final BlockMover mover;
-    private final SegmentedHashTable segments;
-    private final ValueMover values;
-    private final Runnable between;
+    private final BlockMover blockMover;
+    private final SegmentedHashTable hashTable;
+    private final ValueMover valueMover;
+    private final Runnable betweenSteps;
 
     /// Copies of the names of keys with large values. These values are moved later, in several steps.
     private final ArrayDeque<Slice> largeValueKeys = new ArrayDeque<>();
@@ -36,33 +36,33 @@ final class DefragWalk {
 
     /// @param table the table of the thread's [Access]
     /// @param cache the memory cache of the thread's [Access], from which new blocks are allocated
-    /// @param freed a second memory cache of the thread, to which the old blocks are freed
-    /// @param between called periodically while no lock is held
+    /// @param oldBlockCache a second memory cache of the thread, to which the old blocks are freed
+    /// @param betweenSteps called periodically while no lock is held
     DefragWalk(
             Databases databases,
             KeyTable table,
             SlabCache cache,
-            SlabCache freed,
+            SlabCache oldBlockCache,
             Evacuation evacuation,
-            Runnable between) {
+            Runnable betweenSteps) {
         this.databases = databases;
         this.table = table;
         this.cache = cache;
-        this.mover = new BlockMover(cache, freed, evacuation);
-        this.segments = new SegmentedHashTable(cache, record -> 0);
-        this.values = new ValueMover(cache, mover);
-        this.between = between;
+        this.blockMover = new BlockMover(cache, oldBlockCache, evacuation);
+        this.hashTable = new SegmentedHashTable(cache, record -> 0);
+        this.valueMover = new ValueMover(cache, blockMover);
+        this.betweenSteps = betweenSteps;
     }
 
     /// Iterates over every database and slot.
     ///
-    /// @param stop checked between steps; true ends the iteration
-    void run(BooleanSupplier stop) {
+    /// @param shouldStop checked between steps; true ends the iteration
+    void run(BooleanSupplier shouldStop) {
         for (int number = 0; number < databases.count(); number++) {
             if (databases.getIfPresent(number) != null) {
-                table.select(databases.get(number));
-                for (int slot = 0; slot < HashSlot.COUNT && !stop.getAsBoolean(); slot++) {
-                    moveSlot(slot, stop);
+                table.selectDatabase(databases.get(number));
+                for (int slot = 0; slot < HashSlot.COUNT && !shouldStop.getAsBoolean(); slot++) {
+                    moveSlot(slot, shouldStop);
                 }
             }
         }
@@ -76,66 +76,67 @@ final class DefragWalk {
         return keysStayed;
     }
 
-    long moved() {
-        return mover.movedCount();
+    long blocksMoved() {
+        return blockMover.movedCount();
     }
 
-    long stayed() {
-        return mover.skippedCount();
+    long blocksStayed() {
+        return blockMover.skippedCount();
     }
 
-    private void moveSlot(int slot, BooleanSupplier stop) {
+    private void moveSlot(int slot, BooleanSupplier shouldStop) {
         var database = table.database();
         long position = 0;
         do {
-            if (database.words.get(slot) == 0) {
+            if (database.tableRoots.get(slot) == 0) {
                 return;
             }
             databases.locks().lock(slot);
             try {
-                long root = database.words.get(slot);
+                long root = database.tableRoots.get(slot);
                 if (root == 0) {
                     return;
                 }
-                position = segments.move(mover, root, position, BlockMover.BLOCKS_PER_STEP, this::moveKey);
-                database.words.set(slot, segments.root());
+                position = hashTable.move(blockMover, root, position, BlockMover.BLOCKS_PER_STEP, this::moveKey);
+                database.tableRoots.set(slot, hashTable.root());
             } finally {
                 databases.locks().unlock(slot);
             }
-            between.run();
+            betweenSteps.run();
             while (!largeValueKeys.isEmpty()) {
-                moveLarge(slot, largeValueKeys.poll(), stop);
+                moveLargeValueInSteps(slot, largeValueKeys.poll(), shouldStop);
             }
-        } while (position != 0 && !stop.getAsBoolean());
+        } while (position != 0 && !shouldStop.getAsBoolean());
     }
 
     private void moveKey(long cell) {
         long record = Segment.record(Memory.getLong(cell));
-        long moved = mover.move(record, KeyRecord.bytes(record));
+        long moved = blockMover.move(record, KeyRecord.allocatedBytes(record));
         if (moved == record) {
             keysStayed++;
         } else {
             keysMoved++;
-            Segment.exchange(cell, moved);
+            Segment.setEntryRecord(cell, moved);
         }
         if (!Encoding.isExternal(KeyRecord.encoding(moved))) {
             return;
         }
         int kind = KeyRecord.kind(moved);
         long value = KeyRecord.valueAddress(moved);
-        if (!ExternalValues.isLarge(kind, value)) {
-            moveAtOnce(kind, value);
+        if (!ExternalValues.isTooLargeForOneStep(kind, value)) {
+            moveValueInOneStep(kind, value);
         } else if (KeyRecord.keyLength(moved) <= COPIED_KEY_BYTES_MAX) {
             largeValueKeys.add(copyOfKey(moved));
         } else {
-            databases.holdForLong(KeyRecord.key(moved, new Slice()).slot(), () -> moveAtOnce(kind, value));
+            databases.runAsLongLockHolder(
+                    KeyRecord.key(moved, new Slice()).slot(), () -> moveValueInOneStep(kind, value));
         }
     }
 
-    private void moveAtOnce(int kind, long value) {
+    private void moveValueInOneStep(int kind, long value) {
         long position = 0;
         do {
-            position = ExternalValues.move(values, kind, value, position);
+            position = ExternalValues.move(valueMover, kind, value, position);
         } while (position != 0);
     }
 
@@ -146,7 +147,7 @@ final class DefragWalk {
         return new Slice().point(copy, length);
     }
 
-    private void moveLarge(int slot, Slice key, BooleanSupplier stop) {
+    private void moveLargeValueInSteps(int slot, Slice key, BooleanSupplier shouldStop) {
         long position = 0;
         int kind = 0;
         do {
@@ -158,12 +159,12 @@ final class DefragWalk {
                     break;
                 }
                 kind = KeyRecord.kind(record);
-                position = ExternalValues.move(values, kind, KeyRecord.valueAddress(record), position);
+                position = ExternalValues.move(valueMover, kind, KeyRecord.valueAddress(record), position);
             } finally {
                 databases.locks().unlock(slot);
             }
-            between.run();
-        } while (position != 0 && !stop.getAsBoolean());
+            betweenSteps.run();
+        } while (position != 0 && !shouldStop.getAsBoolean());
         cache.free(key.address(), key.length());
     }
 }

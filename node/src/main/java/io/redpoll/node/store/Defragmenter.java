@@ -22,15 +22,15 @@ import java.util.logging.Logger;
 /// up to a limit, but ends if there is more waste.
 public final class Defragmenter implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Defragmenter.class.getName());
-    private static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
-    private static final int PERIODS_MAX = 64;
+    private static final long ROUND_PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final int BACKOFF_FACTOR_MAX = 64;
 
     /// How long it works before it pauses.
-    private static final long WORK_NS = 500_000;
+    private static final long WORK_SLICE_NS = 500_000;
 
     /// The most that counts as work before one pause. A longer step has mostly waited, for instance for a slow
     /// command. A pause must be short, because no other thread swaps data out.
-    private static final long WORK_NS_MAX = 2_000_000;
+    private static final long COUNTED_WORK_NS_MAX = 2_000_000;
 
     /// A region is emptied only if less than this share of it is in use.
     private static final double SPARSE_SHARE_MAX = 0.9;
@@ -41,16 +41,16 @@ public final class Defragmenter implements AutoCloseable {
     private static final long REPLAY_WASTE_BYTES_MIN = 8 << 20;
 
     /// A replay may waste this much, or as much as it uses, even if there is no ceiling.
-    private static final long UNLIMITED_WASTE_BYTES_MAX = 256L << 20;
+    private static final long WASTE_WITHOUT_CEILING_BYTES_MAX = 256L << 20;
 
     /// A replay keeps empty regions for this long, because filling their pages again is slow.
     private static final long DISCARD_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /// After a round that has freed much, a replay goes on for at least this share of the round's time, unless it is
     /// near the ceiling. Otherwise every few commands could cause a walk over all keys.
-    private static final double REPLAY_SHARE_MIN = 0.25;
+    private static final double REPLAY_TIME_SHARE_MIN = 0.25;
 
-    private static final int CALLS_PER_CHECK = 256;
+    private static final int CALLS_PER_WASTE_CHECK = 256;
 
     private final Keyspace keyspace;
     private final Slab slab;
@@ -59,12 +59,12 @@ public final class Defragmenter implements AutoCloseable {
     private final Consumer<Evacuation> moveOtherBlocks;
     private final Thread thread;
 
-    private volatile boolean closed;
-    private volatile boolean resetting;
-    private volatile boolean isPurging;
+    private volatile boolean isClosed;
+    private volatile boolean isStatisticsResetRequested;
+    private volatile boolean isPurgeRequested;
     private volatile Statistics statistics = Statistics.NONE;
     private volatile boolean isSleeping;
-    private volatile long sleepsUntilNs = System.nanoTime() + PERIOD_NS;
+    private volatile long sleepsUntilNs = System.nanoTime() + ROUND_PAUSE_NS;
 
     /// The wasted bytes after the last round.
     private volatile long wasteLeftBytes;
@@ -72,19 +72,25 @@ public final class Defragmenter implements AutoCloseable {
     /// The same for the rounds of a replay, whose keys the background thread may not see.
     private volatile long replayWasteLeftBytes;
 
-    private long replayPausesUntilNs = System.nanoTime();
+    private long nextReplayRoundAtNs = System.nanoTime();
     private boolean wasReplayRoundWorthwhile;
-    private long discardedNs = System.nanoTime();
-    private long resumedNs;
-    private int periods = 1;
+    private long regionsDiscardedAtNs = System.nanoTime();
+    private long workResumedAtNs;
+    private int backoffFactor = 1;
 
     /// Counters since the start, or since the last reset.
     ///
-    /// @param runningPercent the share of a processor's time that it may use now; 0 if it is not active
-    /// @param moved number of blocks that were moved
-    /// @param stayed number of blocks that were checked but not moved
+    /// @param cpuPercent the share of a processor's time that it may use now; 0 if it is not active
+    /// @param blocksMoved number of blocks that were moved
+    /// @param blocksStayed number of blocks that were checked but not moved
     public record Statistics(
-            int runningPercent, long moved, long stayed, long keysMoved, long keysStayed, long totalNs, long roundNs) {
+            int cpuPercent,
+            long blocksMoved,
+            long blocksStayed,
+            long keysMoved,
+            long keysStayed,
+            long totalNs,
+            long roundNs) {
         public static final Statistics NONE = new Statistics(0, 0, 0, 0, 0, 0, 0);
     }
 
@@ -106,7 +112,7 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     public void start() {
-        keyspace.onReplicatedWrite(this::compactIfFarBehind);
+        keyspace.onReplicatedWrite(this::compactIfReplicaLacksMemory);
         thread.start();
     }
 
@@ -115,14 +121,14 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     public void resetStatistics() {
-        resetting = true;
+        isStatisticsResetRequested = true;
     }
 
     /// Wakes the defragmenter's thread if too much memory is wasted. Called periodically by a thread that also runs
     /// other checks, because every additional thread that polls costs an idle process CPU time.
     public void wakeIfDue() {
         wasteLeftBytes = Math.min(wasteLeftBytes, slab.wastedBytes());
-        keyspace.evictionLimit().countFreeSpace(wasteLeftBytes);
+        keyspace.evictionLimit().accountForWaste(wasteLeftBytes);
         boolean hasMoreWaste =
                 slab.wastedBytes() - wasteLeftBytes >= config.defrag().ignoreBytes();
         if (isSleeping
@@ -136,7 +142,7 @@ public final class Defragmenter implements AutoCloseable {
     /// wasted. From any thread.
     public void purge() {
         slab.discardEmptyRegions();
-        isPurging = true;
+        isPurgeRequested = true;
         LockSupport.unpark(thread);
     }
 
@@ -144,43 +150,44 @@ public final class Defragmenter implements AutoCloseable {
     /// wastes most of its memory. For the replay of a file, which frees and allocates faster than a background
     /// thread could follow. The caller holds no slot lock.
     ///
-    /// @param loaded the keyspace that the replay fills
+    /// @param replayKeyspace the keyspace that the replay fills
     /// @param releaseReplayCaches frees the blocks that the replay has cached, each of which can keep a whole span
-    public void compactIfShortOfMemory(Keyspace loaded, Runnable releaseReplayCaches) {
+    public void compactIfShortOfMemory(Keyspace replayKeyspace, Runnable releaseReplayCaches) {
         var ceiling = MemoryCeiling.PROCESS;
-        if (ceiling.bytes() > 0 && loaded.reclaiming() > 0 && !ceiling.hasRoom(ceiling.bytes() / 2)) {
-            loaded.reclaimer().awaitEnd();
+        if (ceiling.bytes() > 0 && replayKeyspace.lazyFreePendingCount() > 0 && !ceiling.hasRoom(ceiling.bytes() / 2)) {
+            replayKeyspace.reclaimer().awaitQueuedWork();
         }
         boolean isShortOfMemory = !ceiling.hasRoom(ceiling.bytes() / 4) && !ceiling.hasRoom(slab.wastedBytes());
         if (isShortOfMemory || Swap.PROCESS.isNeededFor(ceiling.bytes() / 8) || isMostlyWaste()) {
-            compactAfterReplay(loaded, releaseReplayCaches);
+            compactDuringReplay(replayKeyspace, releaseReplayCaches);
         }
     }
 
     /// For a process without a ceiling. Looks only at some calls, because that takes locks.
     private boolean isMostlyWaste() {
-        return ThreadLocalRandom.current().nextInt(CALLS_PER_CHECK) == 0
-                && slab.wastedBytes() - replayWasteLeftBytes > Math.max(UNLIMITED_WASTE_BYTES_MAX, slab.usedBytes());
+        return ThreadLocalRandom.current().nextInt(CALLS_PER_WASTE_CHECK) == 0
+                && slab.wastedBytes() - replayWasteLeftBytes
+                        > Math.max(WASTE_WITHOUT_CEILING_BYTES_MAX, slab.usedBytes());
     }
 
     /// Rounds that free little take at most half of a replay's time.
-    private synchronized void compactAfterReplay(Keyspace loaded, Runnable releaseReplayCaches) {
+    private synchronized void compactDuringReplay(Keyspace replayKeyspace, Runnable releaseReplayCaches) {
         replayWasteLeftBytes = Math.min(replayWasteLeftBytes, slab.wastedBytes());
         long beganNs = System.nanoTime();
-        boolean mayRun = beganNs - replayPausesUntilNs >= 0
+        boolean mayRun = beganNs - nextReplayRoundAtNs >= 0
                 || (wasReplayRoundWorthwhile && MemoryCeiling.PROCESS.isNearCeiling());
         if (needsRound(replayWasteLeftBytes) && mayRun) {
             releaseReplayCaches.run();
-            wasReplayRoundWorthwhile = round(loaded, true);
+            wasReplayRoundWorthwhile = runRound(replayKeyspace, true);
             long nowNs = System.nanoTime();
-            replayPausesUntilNs =
-                    nowNs + (long) ((nowNs - beganNs) * (wasReplayRoundWorthwhile ? REPLAY_SHARE_MIN : 1));
+            nextReplayRoundAtNs =
+                    nowNs + (long) ((nowNs - beganNs) * (wasReplayRoundWorthwhile ? REPLAY_TIME_SHARE_MIN : 1));
             replayWasteLeftBytes = slab.wastedBytes();
         }
     }
 
     /// Like [#compactIfShortOfMemory], for a replica. It delays replication, so the shortage must be severe.
-    private void compactIfFarBehind() {
+    private void compactIfReplicaLacksMemory() {
         var ceiling = MemoryCeiling.PROCESS;
         if (!ceiling.hasRoom(ceiling.bytes() / 4)
                 && hasNewWaste(wasteLeftBytes)
@@ -193,16 +200,16 @@ public final class Defragmenter implements AutoCloseable {
     private synchronized void compactNewWaste() {
         wasteLeftBytes = Math.min(wasteLeftBytes, slab.wastedBytes());
         if (needsRound(wasteLeftBytes)) {
-            round();
+            runRound();
             wasteLeftBytes = slab.wastedBytes();
         }
     }
 
     /// Empty regions count as waste, but can be returned without a walk over all keys.
     private boolean needsRound(long leftBytes) {
-        if (hasNewWaste(leftBytes) && System.nanoTime() - discardedNs >= DISCARD_INTERVAL_NS) {
+        if (hasNewWaste(leftBytes) && System.nanoTime() - regionsDiscardedAtNs >= DISCARD_INTERVAL_NS) {
             slab.discardEmptyRegions();
-            discardedNs = System.nanoTime();
+            regionsDiscardedAtNs = System.nanoTime();
         }
         return hasNewWaste(leftBytes + slab.emptyRegionBytes());
     }
@@ -213,20 +220,20 @@ public final class Defragmenter implements AutoCloseable {
 
     private void run() {
         try {
-            while (!closed) {
+            while (!isClosed) {
                 isSleeping = true;
                 LockSupport.park(this);
                 isSleeping = false;
-                boolean isForced = isPurging && config.defrag().isActive();
-                if (isPurging || MemoryCeiling.PROCESS.isNearCeiling()) {
+                boolean isForced = isPurgeRequested && config.defrag().isActive();
+                if (isPurgeRequested || MemoryCeiling.PROCESS.isNearCeiling()) {
                     keyspace.trimEmptyDatabases();
                 }
-                isPurging = false;
-                while ((isDue() || (isForced && !closed)) && round()) {
-                    periods = 1;
+                isPurgeRequested = false;
+                while ((isDue() || (isForced && !isClosed)) && runRound()) {
+                    backoffFactor = 1;
                 }
                 wasteLeftBytes = slab.wastedBytes();
-                sleepsUntilNs = System.nanoTime() + PERIOD_NS * periods;
+                sleepsUntilNs = System.nanoTime() + ROUND_PAUSE_NS * backoffFactor;
             }
         } catch (RuntimeException e) {
             LOG.log(Level.SEVERE, "Active defragmentation has failed and is off until a restart", e);
@@ -234,7 +241,7 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     private boolean isDue() {
-        return !closed && (isUrgent() || config.defrag().isDue(slab.usedBytes(), slab.reservedBytes()));
+        return !isClosed && (isUrgent() || config.defrag().isDue(slab.usedBytes(), slab.reservedBytes()));
     }
 
     /// Whether the process has little memory left, or less than is wasted. Defragmentation then runs without pauses,
@@ -244,12 +251,12 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     /// Empties some regions; returns whether that freed enough memory.
-    boolean round() {
-        return round(keyspace, false);
+    boolean runRound() {
+        return runRound(keyspace, false);
     }
 
     /// @param isForReplay whether a replay waits for it, so that it runs without pauses, whatever is configured
-    private synchronized boolean round(Keyspace walked, boolean isForReplay) {
+    private synchronized boolean runRound(Keyspace walked, boolean isForReplay) {
         boolean isUrgent = isForReplay || isUrgent();
         if (isUrgent) {
             slab.discardEmptyRegions();
@@ -257,14 +264,14 @@ public final class Defragmenter implements AutoCloseable {
         }
         releaseCaches.run();
         var sparse = slab.beginEvacuation(SPARSE_SHARE_MAX, Math.max(ROUND_BYTES_MIN, slab.usedBytes() / 8));
-        boolean worthwhile = sparse != null && walk(walked, sparse, isForReplay, isUrgent);
+        boolean worthwhile = sparse != null && runEvacuation(walked, sparse, isForReplay, isUrgent);
         slab.discardEmptyRegions();
         if (!worthwhile && isUrgent) {
             slab.discardFreePages();
         }
         worthwhile |= !isForReplay && swapOut();
         if (!worthwhile) {
-            periods = Math.min(periods * 2, PERIODS_MAX);
+            backoffFactor = Math.min(backoffFactor * 2, BACKOFF_FACTOR_MAX);
         }
         return worthwhile;
     }
@@ -276,22 +283,22 @@ public final class Defragmenter implements AutoCloseable {
             return false;
         }
         releaseCaches.run();
-        boolean worthwhile = walk(keyspace, resident, false, true);
+        boolean worthwhile = runEvacuation(keyspace, resident, false, true);
         slab.discardEmptyRegions();
         return worthwhile;
     }
 
     /// Runs an evacuation to its end; returns whether most of its regions are empty.
-    private boolean walk(Keyspace walked, Evacuation evacuation, boolean isForReplay, boolean isUrgent) {
+    private boolean runEvacuation(Keyspace walked, Evacuation evacuation, boolean isForReplay, boolean isUrgent) {
         long began = System.nanoTime();
-        resumedNs = began;
-        var access = walked.access();
+        workResumedAtNs = began;
+        var access = walked.openAccess();
         var freed = slab.openCache();
         int emptied;
         try {
-            var walk = access.defragWalk(freed, evacuation, isForReplay ? () -> {} : () -> throttle(began));
+            var walk = access.newDefragWalk(freed, evacuation, isForReplay ? () -> {} : () -> throttle(began));
             moveOtherBlocks.accept(evacuation);
-            walk.run(() -> closed || !(config.defrag().isActive() || isUrgent));
+            walk.run(() -> isClosed || !(config.defrag().isActive() || isUrgent));
             addToStatistics(walk, System.nanoTime() - began);
         } finally {
             freed.close();
@@ -307,8 +314,8 @@ public final class Defragmenter implements AutoCloseable {
     /// Pauses between two steps, to stay below the configured share of the processor.
     private void throttle(long beganNs) {
         long now = System.nanoTime();
-        long worked = Math.min(now - resumedNs, WORK_NS_MAX);
-        if (worked < WORK_NS) {
+        long worked = Math.min(now - workResumedAtNs, COUNTED_WORK_NS_MAX);
+        if (worked < WORK_SLICE_NS) {
             return;
         }
         int percent = isUrgent()
@@ -317,23 +324,23 @@ public final class Defragmenter implements AutoCloseable {
         var before = statistics;
         statistics = new Statistics(
                 percent,
-                before.moved(),
-                before.stayed(),
+                before.blocksMoved(),
+                before.blocksStayed(),
                 before.keysMoved(),
                 before.keysStayed(),
                 before.totalNs(),
                 now - beganNs);
         LockSupport.parkNanos(this, worked * (100 - percent) / percent);
-        resumedNs = System.nanoTime();
+        workResumedAtNs = System.nanoTime();
     }
 
     private void addToStatistics(DefragWalk walk, long tookNs) {
-        var before = resetting ? Statistics.NONE : statistics;
-        resetting = false;
+        var before = isStatisticsResetRequested ? Statistics.NONE : statistics;
+        isStatisticsResetRequested = false;
         statistics = new Statistics(
                 0,
-                before.moved() + walk.moved(),
-                before.stayed() + walk.stayed(),
+                before.blocksMoved() + walk.blocksMoved(),
+                before.blocksStayed() + walk.blocksStayed(),
                 before.keysMoved() + walk.keysMoved(),
                 before.keysStayed() + walk.keysStayed(),
                 before.totalNs() + tookNs,
@@ -342,7 +349,7 @@ public final class Defragmenter implements AutoCloseable {
 
     @Override
     public void close() {
-        closed = true;
+        isClosed = true;
         LockSupport.unpark(thread);
         try {
             thread.join();

@@ -18,82 +18,82 @@ import org.jspecify.annotations.Nullable;
 /// The value must not change meanwhile: the slot stays locked. The object is reused, by one thread at a time. Each
 /// element is valid until the next one.
 public final class ElementIterator {
-    private final ListpackText names = new ListpackText();
-    private final ListpackText values = new ListpackText();
-    private final Slice view = new Slice();
+    private final ListpackText nameDecoder = new ListpackText();
+    private final ListpackText valueDecoder = new ListpackText();
+    private final Slice reusedSlice = new Slice();
     private final Slice fieldValue = new Slice();
     private final StreamContent stream = new StreamContent();
 
     private int type = Type.NONE;
-    private long value;
+    private long valueAddress;
     private int encoding;
     private long nowMs;
     private boolean hasExpiredFields;
     private int count;
-    private boolean begun;
+    private boolean hasBegun;
 
     // The current position: an entry of a listpack, a member's record, or an index in an intset.
-    private long at;
+    private long currentAddress;
     private int index;
 
     // The position in a long list.
-    private final ListCursor list = new ListCursor();
+    private final ListCursor listCursor = new ListCursor();
 
     // The position in a tree.
-    private final TreeCursor cursor = new TreeCursor();
+    private final TreeCursor treeCursor = new TreeCursor();
 
     // The position in a table: the next cell, the end of its segment, and where the next segment begins.
     private long root;
-    private long cell;
-    private long cellsEnd;
-    private long position;
+    private long nextCellAddress;
+    private long cellsEndAddress;
+    private long nextSegmentPosition;
 
     // The limits of a part: the records of a table's members, or the number of a list's elements that are left.
-    private long @Nullable [] part;
-    private long left;
+    private long @Nullable [] partRecords;
+    private long partElementsLeft;
 
     /// Starts an iteration before the first element of a value. Includes expired fields.
     ///
     /// @param kind the type and encoding, see [Encoding]
-    /// @param value the address of the value in its key's record
-    ElementIterator open(int kind, long value) {
-        return open(kind, value, ExpiryTime.BEFORE_ALL);
+    /// @param valueAddress the address of the value in its key's record
+    ElementIterator open(int kind, long valueAddress) {
+        return open(kind, valueAddress, ExpiryTime.BEFORE_ANY_EXPIRY);
     }
 
     /// Begins before the first element of a value.
     ///
     /// @param nowMs fields of a hash that have expired by then are skipped
-    ElementIterator open(int kind, long value, long nowMs) {
-        this.value = value;
+    ElementIterator open(int kind, long valueAddress, long nowMs) {
+        this.valueAddress = valueAddress;
         this.nowMs = nowMs;
         hasExpiredFields = false;
-        type = Encoding.type(kind);
+        type = Encoding.typeOfKind(kind);
         encoding = Encoding.of(kind);
-        begun = false;
-        part = null;
-        left = Long.MAX_VALUE;
-        at = value;
+        hasBegun = false;
+        partRecords = null;
+        partElementsLeft = Long.MAX_VALUE;
+        currentAddress = valueAddress;
         switch (encoding) {
-            case Encoding.LISTPACK -> count = Listpack.count(value) / entriesPerElement();
+            case Encoding.LISTPACK -> count = Listpack.count(valueAddress) / entriesPerElement();
             case Encoding.INTSET -> {
-                count = Intset.count(value);
+                count = Intset.count(valueAddress);
                 index = -1;
             }
             case Encoding.SKIPLIST -> {
-                count = MemberTable.count(value);
-                root = ScoredTable.root(value);
+                count = MemberTable.count(valueAddress);
+                root = ScoredTable.treeRoot(valueAddress);
             }
             case Encoding.TABLE -> openTable();
             case Encoding.TIMED_TABLE -> {
                 openTable();
-                hasExpiredFields = FieldTimes.earliest(value) <= nowMs;
+                hasExpiredFields = FieldTimes.earliest(valueAddress) <= nowMs;
                 if (hasExpiredFields) {
-                    count -= FieldTimes.countExpired(value, nowMs);
+                    count -= FieldTimes.countExpired(valueAddress, nowMs);
                 }
             }
             case Encoding.QUICKLIST -> {
-                count = (int) Math.min(ChunkChain.count(value), Integer.MAX_VALUE);
-                list.open(kind, value);
+                count = (int) Math.min(ChunkChain.elementCount(valueAddress), Integer.MAX_VALUE);
+                listCursor.open(kind, valueAddress);
             }
             case Encoding.STREAM -> count = (int) stream().length();
             case Encoding.MODULE -> count = 0;
@@ -103,17 +103,17 @@ public final class ElementIterator {
     }
 
     private void openTable() {
-        count = MemberTable.count(value);
-        root = MemberTable.root(value);
-        cell = 0;
-        cellsEnd = 0;
-        position = 0;
+        count = MemberTable.count(valueAddress);
+        root = MemberTable.root(valueAddress);
+        nextCellAddress = 0;
+        cellsEndAddress = 0;
+        nextSegmentPosition = 0;
     }
 
     /// Begins before the first element again. A [part][#limitToPart(long, int)] of a table stays in effect.
     public void restart() {
-        if (part == null) {
-            open(Encoding.kind(type, encoding), value, nowMs);
+        if (partRecords == null) {
+            open(Encoding.kind(type, encoding), valueAddress, nowMs);
         } else {
             index = -1;
         }
@@ -122,7 +122,7 @@ public final class ElementIterator {
     /// Whether the value takes more memory than this outside its key's record. Exact, because a sample would miss a few
     /// large elements. The time is proportional to `bytes` at most.
     public boolean isLargerThan(long bytes) {
-        return ExternalValues.isLargerThan(Encoding.kind(type, encoding), value, bytes);
+        return ExternalValues.isLargerThan(Encoding.kind(type, encoding), valueAddress, bytes);
     }
 
     /// Limits the iteration to some elements, before it begins. The value must not be packed or a stream.
@@ -133,29 +133,29 @@ public final class ElementIterator {
     /// @param bytes the part ends soon after its elements have this size
     /// @return the start of the next part; 0 if this is the last one
     public long limitToPart(long from, int bytes) {
-        return encoding == Encoding.QUICKLIST ? limitList(from, bytes) : limitTable(from, bytes);
+        return encoding == Encoding.QUICKLIST ? limitToListPart(from, bytes) : limitToTablePart(from, bytes);
     }
 
-    private long limitList(long from, int bytes) {
-        left = 0;
-        boolean hasMore = list.seek(from);
-        for (long size = 0; hasMore && size < bytes; hasMore = list.next()) {
-            size += Long.BYTES + names.of(list.entry).length();
-            left++;
+    private long limitToListPart(long from, int bytes) {
+        partElementsLeft = 0;
+        boolean hasMore = listCursor.seek(from);
+        for (long size = 0; hasMore && size < bytes; hasMore = listCursor.next()) {
+            size += Long.BYTES + nameDecoder.of(listCursor.entry).length();
+            partElementsLeft++;
         }
-        begun = from > 0 && list.seek(from - 1);
-        return hasMore ? from + left : 0;
+        hasBegun = from > 0 && listCursor.seek(from - 1);
+        return hasMore ? from + partElementsLeft : 0;
     }
 
-    private long limitTable(long from, int bytes) {
+    private long limitToTablePart(long from, int bytes) {
         var records = LongStream.builder();
         long[] size = {0};
-        long next = new SegmentScan().step(MemberTable.root(value), from, 1, record -> {
+        long next = new SegmentScan().scanBatch(MemberTable.root(valueAddress), from, 1, record -> {
             records.add(record);
             size[0] += MemberRecord.bytes(record);
             return size[0] >= bytes;
         });
-        part = records.build().toArray();
+        partRecords = records.build().toArray();
         index = -1;
         return next;
     }
@@ -165,18 +165,19 @@ public final class ElementIterator {
         return type;
     }
 
-    /// The whole value if it is packed: a listpack or, for a set of [numbers][#isNumbers()], an intset; otherwise null.
-    public @Nullable Slice packed() {
+    /// The whole value if it is packed: a listpack or, for a set of [numbers][#isIntset()], an intset; otherwise
+    /// null.
+    public @Nullable Slice packedValue() {
         return switch (encoding) {
-            case Encoding.LISTPACK -> view.point(value, Listpack.bytes(value));
-            case Encoding.INTSET -> view.point(value, (int) Intset.bytes(value));
+            case Encoding.LISTPACK -> reusedSlice.point(valueAddress, Listpack.bytes(valueAddress));
+            case Encoding.INTSET -> reusedSlice.point(valueAddress, (int) Intset.bytes(valueAddress));
             default -> null;
         };
     }
 
     /// The content of a stream, whose entries have an iterator of their own.
     public StreamContent stream() {
-        return stream.open(value);
+        return stream.open(valueAddress);
     }
 
     /// The type of a value that has no elements, but a [root][#moduleRoot()]; null for the other types.
@@ -185,11 +186,11 @@ public final class ElementIterator {
     }
 
     public long moduleRoot() {
-        return Memory.getLong(value);
+        return Memory.getLong(valueAddress);
     }
 
     /// Whether the value is a set that contains only integers, in ascending order (an intset).
-    public boolean isNumbers() {
+    public boolean isIntset() {
         return encoding == Encoding.INTSET;
     }
 
@@ -200,54 +201,54 @@ public final class ElementIterator {
 
     /// Like [#count()], but also right for a list that has more elements than an `int` can count.
     public long exactCount() {
-        return encoding == Encoding.QUICKLIST ? ChunkChain.count(value) : count;
+        return encoding == Encoding.QUICKLIST ? ChunkChain.elementCount(valueAddress) : count;
     }
 
     /// Continues to the next element; false at the end.
     public boolean next() {
         if (encoding == Encoding.LISTPACK) {
-            if (begun) {
-                for (int i = 0; i < entriesPerElement() && at != 0; i++) {
-                    at = Listpack.next(at);
+            if (hasBegun) {
+                for (int i = 0; i < entriesPerElement() && currentAddress != 0; i++) {
+                    currentAddress = Listpack.next(currentAddress);
                 }
             } else {
-                at = Listpack.first(at);
+                currentAddress = Listpack.first(currentAddress);
             }
-            begun = true;
-            return at != 0;
+            hasBegun = true;
+            return currentAddress != 0;
         }
         if (encoding == Encoding.INTSET) {
             return ++index < count;
         }
-        if (part != null) {
-            at = ++index < part.length ? part[index] : 0;
-            return at != 0;
+        if (partRecords != null) {
+            currentAddress = ++index < partRecords.length ? partRecords[index] : 0;
+            return currentAddress != 0;
         }
         if (encoding == Encoding.QUICKLIST) {
-            boolean found = left-- > 0 && (begun ? list.next() : list.begin(true));
-            begun = true;
-            at = list.entry;
+            boolean found = partElementsLeft-- > 0 && (hasBegun ? listCursor.next() : listCursor.begin(true));
+            hasBegun = true;
+            currentAddress = listCursor.entry;
             return found;
         }
-        return encoding == Encoding.SKIPLIST ? nextInTree() : nextMember();
+        return encoding == Encoding.SKIPLIST ? nextInTree() : nextInTable();
     }
 
     private boolean nextInTree() {
-        boolean hasMember = begun ? cursor.next() : CountedTree.toFirst(root, cursor);
-        begun = true;
-        at = hasMember ? cursor.item() : 0;
+        boolean hasMember = hasBegun ? treeCursor.next() : CountedTree.seekFirstEntry(root, treeCursor);
+        hasBegun = true;
+        currentAddress = hasMember ? treeCursor.item() : 0;
         return hasMember;
     }
 
     /// Goes to the element of a list at an index, which must exist, instead of calling [#next()].
     void seek(long index) {
         if (encoding == Encoding.QUICKLIST) {
-            list.seek(index);
-            at = list.entry;
+            listCursor.seek(index);
+            currentAddress = listCursor.entry;
         } else {
-            at = Listpack.seek(at, index);
+            currentAddress = Listpack.seek(currentAddress, index);
         }
-        begun = true;
+        hasBegun = true;
     }
 
     /// How many entries of a listpack belong to one element.
@@ -255,70 +256,75 @@ public final class ElementIterator {
         return type == Type.HASH || type == Type.SORTED_SET ? 2 : 1;
     }
 
-    private boolean nextMember() {
+    private boolean nextInTable() {
         while (true) {
-            while (cell < cellsEnd) {
-                at = Segment.record(Memory.getLong(cell));
-                cell += 8;
-                if (at != 0 && !(hasExpiredFields && FieldTimes.isExpired(at, nowMs))) {
+            while (nextCellAddress < cellsEndAddress) {
+                currentAddress = Segment.record(Memory.getLong(nextCellAddress));
+                nextCellAddress += 8;
+                if (currentAddress != 0 && !(hasExpiredFields && FieldTimes.isExpired(currentAddress, nowMs))) {
                     return true;
                 }
             }
-            if (root == 0 || (begun && position == 0)) {
+            if (root == 0 || (hasBegun && nextSegmentPosition == 0)) {
                 return false;
             }
-            begun = true;
-            long segment = SegmentedHashTable.at(root, position);
-            cell = Segment.bucketAddress(segment, 0);
-            cellsEnd = cell + Segment.bucketBytes(Segment.buckets(segment));
-            position = Segment.end(segment);
+            hasBegun = true;
+            long segment = SegmentedHashTable.segmentAt(root, nextSegmentPosition);
+            nextCellAddress = Segment.bucketAddress(segment, 0);
+            cellsEndAddress = nextCellAddress + Segment.bucketBytes(Segment.bucketCount(segment));
+            nextSegmentPosition = Segment.endPosition(segment);
         }
     }
 
     /// The element of a list, the member of a set or sorted set, the field of a hash.
     public Slice name() {
         return switch (encoding) {
-            case Encoding.LISTPACK, Encoding.QUICKLIST -> names.of(at);
-            case Encoding.INTSET -> names.number(Intset.at(at, index));
-            default -> MemberRecord.name(at, view);
+            case Encoding.LISTPACK, Encoding.QUICKLIST -> nameDecoder.of(currentAddress);
+            case Encoding.INTSET -> nameDecoder.ofNumber(Intset.at(currentAddress, index));
+            default -> MemberRecord.name(currentAddress, reusedSlice);
         };
     }
 
     /// The record of the current member, if the value is a table.
-    long member() {
-        return at;
+    long memberRecord() {
+        return currentAddress;
     }
 
     /// The value of a hash's field.
     public Slice value() {
-        return encoding == Encoding.LISTPACK ? values.of(Listpack.next(at)) : MemberRecord.value(at, fieldValue);
+        return encoding == Encoding.LISTPACK
+                ? valueDecoder.of(Listpack.next(currentAddress))
+                : MemberRecord.value(currentAddress, fieldValue);
     }
 
     /// Whether the value is a hash of which some fields expire.
-    public boolean isTimed() {
+    public boolean hasFieldExpiry() {
         return encoding == Encoding.TIMED_TABLE;
     }
 
-    /// A lower bound for the expiry times of a [timed][#isTimed()] hash's fields, in milliseconds since 1970.
-    public long earliest() {
-        return FieldTimes.earliest(value);
+    /// A lower bound for the expiry times of a [timed][#hasFieldExpiry()] hash's fields, in milliseconds since
+    /// 1970.
+    public long earliestFieldExpiryMs() {
+        return FieldTimes.earliest(valueAddress);
     }
 
     /// When a hash's field expires, in milliseconds since 1970; [Strings#NO_EXPIRY] if it does not.
-    public long expiresAt() {
-        return encoding == Encoding.TIMED_TABLE && MemberRecord.hasWord(at) ? MemberRecord.word(at) : ExpiryTime.NONE;
+    public long fieldExpiresAtMs() {
+        return encoding == Encoding.TIMED_TABLE && MemberRecord.hasScoreOrExpiry(currentAddress)
+                ? MemberRecord.scoreOrExpiry(currentAddress)
+                : ExpiryTime.NONE;
     }
 
     /// The score of a sorted set's member.
     public double score() {
         if (encoding == Encoding.SKIPLIST) {
-            return MemberTree.score(at);
+            return MemberTree.score(currentAddress);
         }
-        long entry = Listpack.next(at);
+        long entry = Listpack.next(currentAddress);
         if (Listpack.isNumber(entry)) {
             return Listpack.number(entry);
         }
-        Listpack.string(entry, view);
-        return Doubles.parse(view.address(), view.length());
+        Listpack.string(entry, reusedSlice);
+        return Doubles.parse(reusedSlice.address(), reusedSlice.length());
     }
 }

@@ -28,30 +28,30 @@ final class Encoding {
 
     /// The bytes of a string that was changed in place. Redis stores such a string separately from its object, even if
     /// it is short, which OBJECT ENCODING shows.
-    static final int EDITED = 8;
+    static final int EDITED_STRING = 8;
 
     /// The address of the root of a [module type's][ModuleValueType] value.
     static final int MODULE = 9;
 
-    private static final int SHIFT = 4;
+    private static final int ENCODING_SHIFT = 4;
 
     private Encoding() {}
 
     /// Type and encoding as one number, which is stored in a record's header.
     static int kind(int type, int encoding) {
-        return type | (encoding << SHIFT);
+        return type | (encoding << ENCODING_SHIFT);
     }
 
     /// Whether values with this encoding point to blocks outside their record.
     static boolean isExternal(int encoding) {
-        return encoding >= TABLE && encoding != EDITED;
+        return encoding >= TABLE && encoding != EDITED_STRING;
     }
 
-    static int type(int kind) {
+    static int typeOfKind(int kind) {
         return kind & 15;
     }
 
     static int of(int kind) {
-        return kind >>> SHIFT;
+        return kind >>> ENCODING_SHIFT;
     }
 }

@@ -92,13 +92,13 @@ public enum Event {
     TYPE_CHANGED(EventClass.TYPE_CHANGED, "type_changed");
 
     /// The class in `notify-keyspace-events`.
-    public final EventClass type;
+    public final EventClass eventClass;
 
     /// Its name on the wire.
-    public final String word;
+    public final String wireName;
 
-    Event(EventClass type, String word) {
-        this.type = type;
-        this.word = word;
+    Event(EventClass eventClass, String wireName) {
+        this.eventClass = eventClass;
+        this.wireName = wireName;
     }
 }

@@ -18,13 +18,13 @@ final class Eviction {
     /// Finding no key at all counts as this many failed attempts. It is repeated, because counts change meanwhile.
     private static final int FAILURES_IF_EMPTY = FAILURES_MAX / 4;
 
-    private static final int TRIES = 16;
-    private static final int EVICTED_AT_ONCE = 16;
-    private static final long STEP_NS = 50_000;
+    private static final int RANDOM_TRIES_MAX = 16;
+    private static final int EVICTIONS_PER_DEADLINE_CHECK = 16;
+    private static final long TENACITY_STEP_NS = 50_000;
     private static final long FOREVER_NS = Long.MAX_VALUE / 2;
 
     /// Near the ceiling, a run ends after this many bytes of keys, so that the journal can apply back-pressure.
-    private static final int KEY_BYTES_MAX = 1 << 20;
+    private static final int EVICTED_KEY_BYTES_MAX = 1 << 20;
 
     private final Databases databases;
     private final EvictionLimit limit;
@@ -32,13 +32,13 @@ final class Eviction {
     private final RecordAccess access;
     private final KeyTable table;
     private final SplittableRandom random = new SplittableRandom();
-    private long keyBytes;
+    private long evictedKeyBytes;
 
     /// About the number of keys in the largest slot.
     private int largestSlotKeys;
 
     /// Whether the current run has met a slot that will soon be free, as all are when a snapshot begins.
-    private boolean wasLockedBriefly;
+    private boolean sawBrieflyLockedSlot;
 
     /// A slot whose keys the last run could not evict because a slow command has locked it; -1 if it met none.
     private int busySlot = -1;
@@ -55,21 +55,21 @@ final class Eviction {
     ///
     /// @return false if no more keys can be evicted, not even by the next command
     boolean run() {
-        return run(System.nanoTime() + tenacityNs());
+        return run(System.nanoTime() + timeLimitNs());
     }
 
     /// The time limit for one eviction run, from `maxmemory-eviction-tenacity`. As in Redis (evict.c,
     /// evictionTimeLimitUs), it grows linearly up to half a millisecond, then by 15 per cent for each step. It is
     /// two minutes at 99, and unlimited at 100.
-    private long tenacityNs() {
+    private long timeLimitNs() {
         int tenacity = config.evictionTenacity();
         if (tenacity == KeyspaceConfig.TENACITY_MAX) {
             return FOREVER_NS;
         }
         return tenacity <= KeyspaceConfig.TENACITY_DEFAULT
-                ? tenacity * STEP_NS
+                ? tenacity * TENACITY_STEP_NS
                 : (long) (KeyspaceConfig.TENACITY_DEFAULT
-                        * STEP_NS
+                        * TENACITY_STEP_NS
                         * Math.pow(1.15, tenacity - KeyspaceConfig.TENACITY_DEFAULT));
     }
 
@@ -83,33 +83,35 @@ final class Eviction {
         int before = access.database();
         int failures = policy == EvictionPolicy.NOEVICTION ? FAILURES_MAX : 0;
         int evicted = 0;
-        keyBytes = 0;
-        wasLockedBriefly = false;
+        evictedKeyBytes = 0;
+        sawBrieflyLockedSlot = false;
         busySlot = -1;
         access.begin(chooseDatabase(policy), access.nowMs());
         while (failures < FAILURES_MAX && limit.isExceededExactly() && !access.isListenerBehind()) {
-            int slot = chooseSlot(policy.onlyVolatile() ? table.database().volatiles : table.database().counts);
+            int slot =
+                    chooseSlot(policy.onlyVolatile() ? table.database().volatileKeyCounts : table.database().keyCounts);
             if (slot >= 0 && evictOne(slot, policy)) {
                 failures = 0;
-                wasLockedBriefly = false;
+                sawBrieflyLockedSlot = false;
                 evicted++;
-                if (keyBytes > KEY_BYTES_MAX && MemoryCeiling.PROCESS.isNearCeiling()) {
+                if (evictedKeyBytes > EVICTED_KEY_BYTES_MAX && MemoryCeiling.PROCESS.isNearCeiling()) {
                     break;
                 }
-                boolean mayBeLate = evicted % EVICTED_AT_ONCE == 0 || table.isSnapshotRunning(); // which copies values
+                boolean mayBeLate =
+                        evicted % EVICTIONS_PER_DEADLINE_CHECK == 0 || table.isSnapshotRunning(); // which copies values
                 if (mayBeLate && System.nanoTime() - deadlineNs > 0) {
                     break;
                 }
             } else {
                 failures += slot < 0 ? FAILURES_IF_EMPTY : 1;
                 // Choose another database only rarely, because that counts all of them.
-                if (failures < FAILURES_MAX && (slot < 0 || failures % TRIES == 1)) {
+                if (failures < FAILURES_MAX && (slot < 0 || failures % RANDOM_TRIES_MAX == 1)) {
                     access.begin(chooseDatabase(policy), access.nowMs());
                 }
             }
         }
         access.begin(before, access.nowMs());
-        return failures < FAILURES_MAX || wasLockedBriefly || !limit.isExceededExactly();
+        return failures < FAILURES_MAX || sawBrieflyLockedSlot || !limit.isExceededExactly();
     }
 
     /// Chooses a database at random, in proportion to the number of keys that can be evicted. If only one is in use, it
@@ -123,10 +125,10 @@ final class Eviction {
                 chosen = number;
             }
         }
-        return present == 1 ? chosen : chooseOfSeveral(policy);
+        return present == 1 ? chosen : chooseWeightedDatabase(policy);
     }
 
-    private int chooseOfSeveral(EvictionPolicy policy) {
+    private int chooseWeightedDatabase(EvictionPolicy policy) {
         long seen = 0;
         int chosen = access.database();
         for (int number = 0; number < databases.count(); number++) {
@@ -144,17 +146,17 @@ final class Eviction {
         if (database == null) {
             return 0;
         }
-        return policy.onlyVolatile() ? database.volatileKeys() : database.size();
+        return policy.onlyVolatile() ? database.volatileKeyCount() : database.size();
     }
 
     private boolean evictOne(int slot, EvictionPolicy policy) {
         if (!databases.locks().tryLock(slot)) {
-            wasLockedBriefly |= !databases.locks().isHeldForLong(slot);
+            sawBrieflyLockedSlot |= !databases.locks().isHeldForLong(slot);
             return false;
         }
         try {
             // The search for a slot may have taken long, so the limit is checked again, and last.
-            return !databases.isRetained(slot) && limit.isExceededExactly() && evictFrom(slot, policy);
+            return !databases.isRetained(slot) && limit.isExceededExactly() && evictFromLockedSlot(slot, policy);
         } finally {
             databases.locks().unlock(slot);
         }
@@ -165,7 +167,7 @@ final class Eviction {
     ///
     /// Other threads change the counts meanwhile: keys may be deleted after they were counted.
     int chooseSlot(SlotCounts counts) {
-        for (int tries = 0; tries < TRIES; tries++) {
+        for (int tries = 0; tries < RANDOM_TRIES_MAX; tries++) {
             int slot = random.nextInt(HashSlot.COUNT);
             largestSlotKeys = Math.max(largestSlotKeys, counts.get(slot));
             if (largestSlotKeys > 0 && random.nextInt(largestSlotKeys) < counts.get(slot)) {
@@ -175,13 +177,13 @@ final class Eviction {
         long size = 0;
         largestSlotKeys = 0;
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            size += evictable(counts, slot);
+            size += evictableKeysInSlot(counts, slot);
             largestSlotKeys = Math.max(largestSlotKeys, counts.get(slot));
         }
         long left = size == 0 ? 0 : random.nextLong(size);
         int chosen = -1;
         for (int slot = 0; slot < HashSlot.COUNT && left >= 0; slot++) {
-            int count = evictable(counts, slot);
+            int count = evictableKeysInSlot(counts, slot);
             if (count > 0) {
                 chosen = slot;
             }
@@ -191,7 +193,7 @@ final class Eviction {
     }
 
     /// The keys of a slot, or 0 if none can be evicted soon. Choosing such a slot would only repeat the search.
-    private int evictable(SlotCounts counts, int slot) {
+    private int evictableKeysInSlot(SlotCounts counts, int slot) {
         int count = counts.get(slot);
         if (count == 0 || databases.isRetained(slot)) {
             return 0;
@@ -207,12 +209,12 @@ final class Eviction {
         return busySlot;
     }
 
-    private boolean evictFrom(int slot, EvictionPolicy policy) {
+    private boolean evictFromLockedSlot(int slot, EvictionPolicy policy) {
         long word = chooseSegment(slot, policy.onlyVolatile());
         if (word == 0) {
             return false;
         }
-        int cells = Segment.buckets(word) * Segment.ENTRIES;
+        int cells = Segment.bucketCount(word) * Segment.ENTRIES_PER_BUCKET;
         int cell = random.nextInt(cells);
         int samples = isRandom(policy) ? 1 : config.samples();
         long worst = 0;
@@ -226,7 +228,7 @@ final class Eviction {
                     && RecordAccess.hasRoomToRemove(record)
                     && (!policy.onlyVolatile() || KeyRecord.expires(record))) {
                 samples--;
-                long score = score(policy, record);
+                long score = evictionScore(policy, record);
                 if (score > worstScore) {
                     worstScore = score;
                     worst = entry;
@@ -238,9 +240,9 @@ final class Eviction {
             Segment.setMayHaveVolatileKeys(word, hasExpiry); // all records were checked
             return false;
         }
-        table.locate(slot, word, worst);
-        keyBytes += KeyRecord.keyLength(Segment.record(worst));
-        access.remove(Segment.record(worst), Removal.EVICTED);
+        table.locateEntry(slot, word, worst);
+        evictedKeyBytes += KeyRecord.keyLength(Segment.record(worst));
+        access.reportAndRemove(Segment.record(worst), Removal.EVICTED);
         return true;
     }
 
@@ -250,7 +252,7 @@ final class Eviction {
         long first = table.segmentAt(slot, random.nextLong());
         long word = first;
         while (word != 0 && (onlyVolatile ? !Segment.mayHaveVolatileKeys(word) : Segment.count(word) == 0)) {
-            word = table.segmentAt(slot, Segment.end(word));
+            word = table.segmentAt(slot, Segment.endPosition(word));
             if (word == first) {
                 return 0;
             }
@@ -263,7 +265,7 @@ final class Eviction {
     }
 
     /// The key with the highest score is evicted first.
-    private long score(EvictionPolicy policy, long record) {
+    private long evictionScore(EvictionPolicy policy, long record) {
         if (policy.tracksFrequency()) {
             return -access.frequency(record);
         }

@@ -11,13 +11,15 @@ import java.util.OptionalLong;
 /// The size of the data above which keys are evicted or writes are refused: `maxmemory`, or less if the process takes
 /// too much memory for it. Safe for any thread.
 public final class EvictionLimit {
-    static final long NONE = Long.MAX_VALUE;
+    static final long NO_LIMIT = Long.MAX_VALUE;
 
-    private static final long FITTING_BYTES_MAX = ProcessMemoryLimit.ofProcess().dataBytesMax();
-    private static final long DATA_BYTES_MAX = ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
+    private static final long PROCESS_DATA_BYTES_MAX =
+            ProcessMemoryLimit.ofProcess().dataBytesMax();
+    private static final long IN_COMMAND_DATA_BYTES_MAX =
+            ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
 
     /// With a smaller `maxmemory`, the few regions that are always partly empty would count as fragmentation.
-    private static final long FRAGMENTED_BYTES_MIN = 128L << 20;
+    private static final long MAXMEMORY_TO_COUNT_WASTE_MIN = 128L << 20;
 
     /// A shorter lack of memory, as in a burst of requests, does not evict more than half of the data.
     private static final long SHORTAGE_MS_MAX = 10_000;
@@ -27,16 +29,16 @@ public final class EvictionLimit {
     private final MemoryUsage usage;
 
     /// The most data that fits below the [MemoryCeiling], and the room from which that was computed.
-    private volatile long fittingBytes = FITTING_BYTES_MAX;
+    private volatile long dataBytesBelowCeiling = PROCESS_DATA_BYTES_MAX;
 
-    private volatile long seenRoomBytes;
+    private volatile long lastSpareBytes;
     private volatile long lastingWasteBytes;
 
-    /// Runs while half of [#FITTING_BYTES_MAX] does not fit.
-    private final ShortageTimer shortage = new ShortageTimer();
+    /// Runs while half of [#PROCESS_DATA_BYTES_MAX] does not fit.
+    private final ShortageTimer shortageTimer = new ShortageTimer();
 
     /// The free space in spans that counts as data.
-    private volatile long countedBytes;
+    private volatile long wasteCountedAsDataBytes;
 
     EvictionLimit(KeyspaceConfig config, Slab slab, MemoryUsage usage) {
         this.config = config;
@@ -44,53 +46,54 @@ public final class EvictionLimit {
         this.usage = usage;
     }
 
-    /// The limit, or [#NONE].
-    long bytes() {
+    /// The limit, or [#NO_LIMIT].
+    long limitBytes() {
         long configured = config.maxmemoryBytes();
         return configured == 0
-                ? fittingBytes
-                : Math.min(fittingBytes, configured - Math.min(countedBytes, configured / 8));
+                ? dataBytesBelowCeiling
+                : Math.min(dataBytesBelowCeiling, configured - Math.min(wasteCountedAsDataBytes, configured / 8));
     }
 
     /// Whether the data is above the limit, by the exact count of all threads.
     boolean isExceededExactly() {
-        long limit = bytes();
-        return limit != NONE && usage.isAbove(limit, slab.exactUsedBytes());
+        long limit = limitBytes();
+        return limit != NO_LIMIT && usage.isAbove(limit, slab.exactUsedBytes());
     }
 
     /// How much data this node can receive at once: so that a cache keeps most of its keys, or else so that a tenth
     /// of the limit stays free for writes. Empty if there is no limit.
-    public OptionalLong roomBytes() {
-        long limit = bytes();
-        return limit == NONE
+    public OptionalLong receivableBytes() {
+        long limit = limitBytes();
+        return limit == NO_LIMIT
                 ? OptionalLong.empty()
-                : OptionalLong.of(isCache() ? limit / 4 : Math.max(0, limit - limit / 10 - slab.usedBytes()));
+                : OptionalLong.of(mayEvictAnyKey() ? limit / 4 : Math.max(0, limit - limit / 10 - slab.usedBytes()));
     }
 
     /// Adapts the limit to the memory that everything else in the process leaves to the allocator. At least a ninth of
     /// that is for the free space that defragmentation does not remove. A sixteenth stays free besides that
     /// space, because writes wait as soon as nothing is left. Fast.
-    public void followCeiling(long nowMs) {
-        if (FITTING_BYTES_MAX == NONE) {
+    public void adaptToMemoryCeiling(long nowMs) {
+        if (PROCESS_DATA_BYTES_MAX == NO_LIMIT) {
             return; // a ceiling that is derived from maxmemory always has room for the data
         }
         long room = MemoryCeiling.PROCESS.bytesUntilNearCeiling();
-        if (room != seenRoomBytes || shortage.isShort()) {
-            seenRoomBytes = room;
+        if (room != lastSpareBytes || shortageTimer.isShort()) {
+            lastSpareBytes = room;
             long available = slab.reservedBytes() + room;
             long forData = available - Math.max(available / 9, lastingWasteBytes + available / 16);
-            boolean isLasting = shortage.update(forData < FITTING_BYTES_MAX / 2, nowMs) > SHORTAGE_MS_MAX;
-            fittingBytes = Math.clamp(forData, FITTING_BYTES_MAX / (isLasting ? 16 : 2), FITTING_BYTES_MAX);
+            boolean isLasting = shortageTimer.update(forData < PROCESS_DATA_BYTES_MAX / 2, nowMs) > SHORTAGE_MS_MAX;
+            dataBytesBelowCeiling =
+                    Math.clamp(forData, PROCESS_DATA_BYTES_MAX / (isLasting ? 16 : 2), PROCESS_DATA_BYTES_MAX);
         }
     }
 
     /// Whether the data has passed the limit by so much that it takes the memory of the heap and the buffers.
     public boolean isFarExceeded() {
-        return slab.usedBytes() > DATA_BYTES_MAX;
+        return slab.usedBytes() > IN_COMMAND_DATA_BYTES_MAX;
     }
 
     /// Whether any key may be evicted, so that there is always room in the end.
-    public boolean isCache() {
+    public boolean mayEvictAnyKey() {
         var policy = config.policy();
         return policy != EvictionPolicy.NOEVICTION && !policy.onlyVolatile();
     }
@@ -99,11 +102,12 @@ public final class EvictionLimit {
     /// useful while defragmentation runs, and must never make a write fail. Called periodically.
     ///
     /// @param wasteLeftBytes the free space that the last defragmentation has left
-    void countFreeSpace(long wasteLeftBytes) {
+    void accountForWaste(long wasteLeftBytes) {
         lastingWasteBytes = wasteLeftBytes;
         long configured = config.maxmemoryBytes();
-        countedBytes = isCache() && config.defrag().isActive() && configured >= FRAGMENTED_BYTES_MIN
-                ? Math.max(0, Math.min(slab.wastedBytes(), slab.reservedBytes() - configured) - configured / 10)
-                : 0;
+        wasteCountedAsDataBytes =
+                mayEvictAnyKey() && config.defrag().isActive() && configured >= MAXMEMORY_TO_COUNT_WASTE_MIN
+                        ? Math.max(0, Math.min(slab.wastedBytes(), slab.reservedBytes() - configured) - configured / 10)
+                        : 0;
     }
 }

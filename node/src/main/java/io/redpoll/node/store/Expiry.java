@@ -29,7 +29,7 @@ final class Expiry {
     private static final long LOCK_WAIT_NS = 10_000;
 
     /// The most fields that one call removes from a slot.
-    private static final int FIELDS_MAX = 1000;
+    private static final int FIELDS_PER_SLOT_MAX = 1000;
 
     /// The work of removing a key, in steps of 100 ns. One call spends [ValueWork#BRIEF_STEPS_MAX] on a slot,
     /// because event loops wait for its lock.
@@ -41,26 +41,26 @@ final class Expiry {
     private final Databases databases;
     private final RecordAccess access;
     private final KeyTable table;
-    private final FieldExpiry fields;
-    private final long[] due = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
-    private final long[] timedHashes = new long[due.length];
+    private final FieldExpiry fieldExpiry;
+    private final long[] dueEntries = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
+    private final long[] fieldExpiryHashEntries = new long[dueEntries.length];
     private final Slice key = new Slice();
     private long nowMs;
-    private long removed;
-    private long fieldsLeft;
-    private long stepsLeft;
-    private boolean behind;
+    private long removedKeyCount;
+    private long fieldBudgetLeft;
+    private long stepBudgetLeft;
+    private boolean isBehind;
 
-    Expiry(Databases databases, RecordAccess access, FieldExpiry fields) {
+    Expiry(Databases databases, RecordAccess access, FieldExpiry fieldExpiry) {
         this.databases = databases;
         this.access = access;
         this.table = access.table();
-        this.fields = fields;
+        this.fieldExpiry = fieldExpiry;
     }
 
     /// Whether the last call left keys or fields that were due.
     boolean isBehind() {
-        return behind;
+        return isBehind;
     }
 
     /// Removes expired keys, and returns how many.
@@ -68,23 +68,23 @@ final class Expiry {
     /// @param mayRemove checked under the lock of each slot; while false, nothing is removed
     long sweep(long nowMs, BooleanSupplier mayRemove) {
         this.nowMs = nowMs;
-        removed = 0;
-        behind = false;
+        removedKeyCount = 0;
+        isBehind = false;
         for (int number = 0; number < databases.count(); number++) {
             var database = databases.getIfPresent(number);
             if (database != null && !database.earliest.isUnused()) {
                 access.begin(number, nowMs);
                 for (int slot = 0; slot < HashSlot.COUNT; slot++) {
                     if (database.earliest.get(slot) <= nowMs) {
-                        sweep(database, slot, mayRemove);
+                        sweepSlot(database, slot, mayRemove);
                     }
                 }
             }
         }
-        return removed;
+        return removedKeyCount;
     }
 
-    private void sweep(Database database, int slot, BooleanSupplier mayRemove) {
+    private void sweepSlot(Database database, int slot, BooleanSupplier mayRemove) {
         while (!databases.locks().tryLock(slot, LOCK_WAIT_NS)) {
             if (databases.locks().isHeldForLong(slot)) {
                 return; // the keys of other slots must not wait for a slow command
@@ -92,17 +92,17 @@ final class Expiry {
         }
         try {
             if (mayRemove.getAsBoolean() && !databases.isRetained(slot)) {
-                sweepLocked(database, slot);
-                access.slotSwept();
+                sweepLockedSlot(database, slot);
+                access.reportSlotSwept();
             }
         } finally {
             databases.locks().unlock(slot);
         }
     }
 
-    private void sweepLocked(Database database, int slot) {
-        fieldsLeft = FIELDS_MAX;
-        stepsLeft = ValueWork.BRIEF_STEPS_MAX;
+    private void sweepLockedSlot(Database database, int slot) {
+        fieldBudgetLeft = FIELDS_PER_SLOT_MAX;
+        stepBudgetLeft = ValueWork.BRIEF_STEPS_MAX;
         long earliest = ExpiryTime.NEVER;
         long position = 0;
         do {
@@ -110,9 +110,9 @@ final class Expiry {
             if (word == 0) {
                 break;
             }
-            long end = Segment.end(word);
-            if (stepsLeft > 0 && Segment.earliest(word) <= nowMs && !access.isListenerBehind()) {
-                removeDue(slot, word, position);
+            long end = Segment.endPosition(word);
+            if (stepBudgetLeft > 0 && Segment.earliest(word) <= nowMs && !access.isListenerBehind()) {
+                removeDueInSegment(slot, word, position);
                 word = table.segmentAt(slot, position);
             }
             if (word != 0) {
@@ -121,15 +121,15 @@ final class Expiry {
             position = end;
         } while (position != 0);
         database.earliest.set(slot, earliest);
-        behind |= earliest <= nowMs;
+        isBehind |= earliest <= nowMs;
     }
 
-    private void removeDue(int slot, long word, long position) {
+    private void removeDueInSegment(int slot, long word, long position) {
         int count = 0;
         int hashes = 0;
         long earliest = ExpiryTime.NEVER;
         long first = Segment.bucketAddress(word, 0);
-        long end = first + Segment.bucketBytes(Segment.buckets(word));
+        long end = first + Segment.bucketBytes(Segment.bucketCount(word));
         for (long at = first; at < end; at += 8) {
             long entry = Memory.getLong(at);
             long record = Segment.record(entry);
@@ -140,49 +140,49 @@ final class Expiry {
                 earliest = Math.min(earliest, nowMs + NO_ROOM_RETRY_MS);
                 continue;
             }
-            if (stepsLeft > 0 && KeyRecord.isExpired(record, nowMs)) {
-                stepsLeft -= STEPS_PER_KEY + KeyRecord.keyLength(record) / NAME_BYTES_PER_STEP;
-                stepsLeft -= table.snapshotSteps(word, record);
-                due[count++] = entry;
+            if (stepBudgetLeft > 0 && KeyRecord.isExpired(record, nowMs)) {
+                stepBudgetLeft -= STEPS_PER_KEY + KeyRecord.keyLength(record) / NAME_BYTES_PER_STEP;
+                stepBudgetLeft -= table.snapshotCopySteps(word, record);
+                dueEntries[count++] = entry;
                 continue;
             }
             if (KeyRecord.expires(record)) {
                 earliest = Math.min(earliest, KeyRecord.expiresAt(record));
             }
             if (KeyRecord.encoding(record) == Encoding.TIMED_TABLE) {
-                timedHashes[hashes++] = entry;
+                fieldExpiryHashEntries[hashes++] = entry;
             }
         }
-        Segment.setEarliest(word, earliest);
+        Segment.setEarliestExpiryMs(word, earliest);
         for (int i = 0; i < count; i++) {
             if (access.isListenerBehind()) {
-                Segment.setEarliest(table.segmentAt(slot, position), nowMs);
+                Segment.setEarliestExpiryMs(table.segmentAt(slot, position), nowMs);
                 return;
             }
             // Looked up again, because a removal may move the segment.
-            table.locate(slot, table.segmentAt(slot, position), due[i]);
-            access.remove(Segment.record(due[i]), Removal.EXPIRED);
-            removed++;
+            table.locateEntry(slot, table.segmentAt(slot, position), dueEntries[i]);
+            access.reportAndRemove(Segment.record(dueEntries[i]), Removal.EXPIRED);
+            removedKeyCount++;
         }
         for (int i = 0; i < hashes; i++) {
-            table.locate(slot, table.segmentAt(slot, position), timedHashes[i]);
-            removeDueFields(Segment.record(timedHashes[i]));
+            table.locateEntry(slot, table.segmentAt(slot, position), fieldExpiryHashEntries[i]);
+            removeDueFields(Segment.record(fieldExpiryHashEntries[i]));
         }
     }
 
     /// Removes expired fields of the found hash, up to the limit of this call.
     private void removeDueFields(long record) {
         long left = record;
-        if (fieldsLeft > 0
-                && stepsLeft > 0
+        if (fieldBudgetLeft > 0
+                && stepBudgetLeft > 0
                 && !access.isListenerBehind()
                 && FieldTimes.earliest(KeyRecord.valueAddress(record)) <= nowMs) {
-            stepsLeft -= table.snapshotSteps();
-            left = fields.remove(KeyRecord.key(record, key), record, fieldsLeft);
-            fieldsLeft -= fields.work();
+            stepBudgetLeft -= table.snapshotCopySteps();
+            left = fieldExpiry.removeExpiredFields(KeyRecord.key(record, key), record, fieldBudgetLeft);
+            fieldBudgetLeft -= fieldExpiry.removalWork();
         }
         if (left != 0) {
-            table.expectFields(left);
+            table.noteFieldExpiry(left);
         }
     }
 }

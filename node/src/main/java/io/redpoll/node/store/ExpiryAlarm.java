@@ -10,39 +10,39 @@ import java.util.concurrent.atomic.AtomicLong;
 /// bound, then reads the alarm. Both have a full fence between the two steps, so at least one of them sees the other's
 /// change.
 final class ExpiryAlarm {
-    private static final long OFF = Long.MIN_VALUE;
+    private static final long DISARMED = Long.MIN_VALUE;
 
     /// Setting an expiry time that is earlier than this wakes the thread.
-    private final AtomicLong ringsBeforeMs = new AtomicLong(OFF);
+    private final AtomicLong wakeIfExpiryBeforeMs = new AtomicLong(DISARMED);
 
-    private volatile Runnable onRing = () -> {};
+    private volatile Runnable wakeTask = () -> {};
 
-    void onRing(Runnable wake) {
-        onRing = wake;
+    void setWakeTask(Runnable wake) {
+        wakeTask = wake;
     }
 
     /// Sets the alarm. Call it before reading the slots' lower bounds.
     void arm() {
-        ringsBeforeMs.set(Long.MAX_VALUE);
+        wakeIfExpiryBeforeMs.set(Long.MAX_VALUE);
         VarHandle.fullFence();
     }
 
     /// Sets the time until which the thread will sleep; returns false if it was woken since [#arm()].
-    boolean sleepUntil(long atMs) {
-        return ringsBeforeMs.compareAndSet(Long.MAX_VALUE, atMs);
+    boolean trySetWakeTime(long atMs) {
+        return wakeIfExpiryBeforeMs.compareAndSet(Long.MAX_VALUE, atMs);
     }
 
     /// Called after a slot's bound was lowered. That is rare, because most keys expire later than another key of their
     /// slot.
-    void lowered(long atMs) {
+    void onEarliestExpiryLowered(long atMs) {
         VarHandle.fullFence();
-        if (atMs < ringsBeforeMs.get()) {
-            ring();
+        if (atMs < wakeIfExpiryBeforeMs.get()) {
+            wakeExpiryThread();
         }
     }
 
-    void ring() {
-        ringsBeforeMs.set(OFF);
-        onRing.run();
+    void wakeExpiryThread() {
+        wakeIfExpiryBeforeMs.set(DISARMED);
+        wakeTask.run();
     }
 }

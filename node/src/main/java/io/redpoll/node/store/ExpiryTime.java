@@ -6,7 +6,7 @@ final class ExpiryTime {
     static final long NONE = -1;
 
     /// A time at which nothing has expired.
-    static final long BEFORE_ALL = 0;
+    static final long BEFORE_ANY_EXPIRY = 0;
 
     /// The earliest expiry time of a slot, segment or hash in which nothing expires.
     static final long NEVER = Long.MAX_VALUE;

@@ -6,12 +6,12 @@ import io.redpoll.platform.bytes.Slice;
 /// Removes the expired fields of a hash, and the hash itself if no field is left. One object for each [Access]; the
 /// slot is locked.
 final class FieldExpiry implements FieldNames {
-    static final long ALL = Long.MAX_VALUE;
+    static final long ALL_FIELDS = Long.MAX_VALUE;
 
-    private static final int UNTIMED = Encoding.kind(Type.HASH, Encoding.TABLE);
+    private static final int KIND_WITHOUT_EXPIRY = Encoding.kind(Type.HASH, Encoding.TABLE);
 
     /// Names are reported in groups of at most this size, unless a single name is longer.
-    private static final long NAMES_BYTES_MAX = 64 * 1024;
+    private static final long NAME_BATCH_BYTES_MAX = 64 * 1024;
 
     /// Each group is journalled with the key. This many bytes of that text count as much work as one field.
     private static final int BYTES_PER_FIELD = 1024;
@@ -19,11 +19,11 @@ final class FieldExpiry implements FieldNames {
     private final RecordAccess access;
     private final KeyTable table;
     private final MemberTable members;
-    private final long[] due = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
+    private final long[] dueRecords = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
     private final Slice name = new Slice();
-    private int count;
+    private int dueCount;
     private long nameBytes;
-    private long work;
+    private long removalWork;
 
     FieldExpiry(RecordAccess access, SegmentedHashTable segments) {
         this.access = access;
@@ -32,67 +32,70 @@ final class FieldExpiry implements FieldNames {
     }
 
     /// How many fields the last call removed. Long names count as several fields.
-    long work() {
-        return work;
+    long removalWork() {
+        return removalWork;
     }
 
     /// Removes expired fields from the hash that was just found, which must have fields with an expiry time.
     ///
-    /// @param max about how many fields to remove, or [#ALL]; the fields of one segment may exceed the limit
+    /// @param fieldsMax about how many fields to remove, or [#ALL_FIELDS]; the fields of one segment may exceed
+    ///     the limit
     /// @return the hash's record; 0 if the hash was removed
-    long remove(Slice key, long record, long max) {
-        table.beforeChange();
-        long home = KeyRecord.valueAddress(record);
-        members.open(home);
-        work = 0;
+    long removeExpiredFields(Slice key, long record, long fieldsMax) {
+        table.snapshotBeforeChange();
+        long header = KeyRecord.valueAddress(record);
+        members.open(header);
+        removalWork = 0;
         long reportedBytes = 0;
         long earliest = ExpiryTime.NEVER;
         long position = 0;
         do {
-            while (work < max && Segment.earliest(segmentAt(home, position)) <= access.nowMs()) {
-                long othersMs = collect(segmentAt(home, position));
-                if (count > 0) {
+            while (removalWork < fieldsMax && Segment.earliest(segmentAt(header, position)) <= access.nowMs()) {
+                long othersMs = collectExpiredFields(segmentAt(header, position));
+                if (dueCount > 0) {
                     long bytes = key.length() + nameBytes;
-                    access.building(2 * bytes, reportedBytes);
-                    if (max != ALL && !RecordAccess.hasRoomToReport(bytes)) {
+                    access.beforeResultGrows(2 * bytes, reportedBytes);
+                    if (fieldsMax != ALL_FIELDS && !RecordAccess.hasRoomToJournalNames(bytes)) {
                         break;
                     }
-                    access.removingFields(key, this, count == members.count());
+                    access.reportExpiredFields(key, this, dueCount == members.count());
                     reportedBytes += bytes;
-                    work += count + bytes / BYTES_PER_FIELD;
+                    removalWork += dueCount + bytes / BYTES_PER_FIELD;
                 }
-                Segment.setEarliest(segmentAt(home, position), othersMs); // only now: the listener may throw
+                Segment.setEarliestExpiryMs(segmentAt(header, position), othersMs); // only now: the listener may throw
                 if (removeCollected()) {
                     table.remove();
                     return 0;
                 }
             }
-            long segment = segmentAt(home, position);
+            long segment = segmentAt(header, position);
             earliest = Math.min(earliest, Segment.earliest(segment));
-            position = Segment.end(segment);
+            position = Segment.endPosition(segment);
         } while (position != 0);
-        FieldTimes.setEarliest(home, earliest);
+        FieldTimes.setEarliestExpiryMs(header, earliest);
         members.compactIfSparse();
-        return FieldTimes.count(home) > 0 ? record : table.convert(record, UNTIMED, MemberTable.HOME_BYTES);
+        return FieldTimes.expiringFieldCount(header) > 0
+                ? record
+                : table.convertEncoding(record, KIND_WITHOUT_EXPIRY, MemberTable.HEADER_BYTES);
     }
 
-    private static long segmentAt(long home, long position) {
-        return SegmentedHashTable.at(MemberTable.root(home), position);
+    private static long segmentAt(long header, long position) {
+        return SegmentedHashTable.segmentAt(MemberTable.root(header), position);
     }
 
     /// Collects the expired fields of a segment, and returns the earliest expiry time of the remaining fields.
-    private long collect(long segment) {
-        count = 0;
+    private long collectExpiredFields(long segment) {
+        dueCount = 0;
         nameBytes = 0;
         long earliest = ExpiryTime.NEVER;
         long cell = Segment.bucketAddress(segment, 0);
-        long end = cell + Segment.bucketBytes(Segment.buckets(segment));
+        long end = cell + Segment.bucketBytes(Segment.bucketCount(segment));
         for (; cell < end; cell += 8) {
             long record = Segment.record(Memory.getLong(cell));
-            if (record != 0 && MemberRecord.hasWord(record)) {
-                long at = MemberRecord.word(record);
-                if (at <= access.nowMs() && (count == 0 || nameBytes < NAMES_BYTES_MAX)) {
-                    due[count++] = record;
+            if (record != 0 && MemberRecord.hasScoreOrExpiry(record)) {
+                long at = MemberRecord.scoreOrExpiry(record);
+                if (at <= access.nowMs() && (dueCount == 0 || nameBytes < NAME_BATCH_BYTES_MAX)) {
+                    dueRecords[dueCount++] = record;
                     nameBytes += MemberRecord.nameLength(record);
                 } else {
                     earliest = Math.min(earliest, at);
@@ -104,7 +107,7 @@ final class FieldExpiry implements FieldNames {
 
     /// Removes the collected fields; returns whether no field is left.
     private boolean removeCollected() {
-        for (int i = 0; i < count; i++) {
+        for (int i = 0; i < dueCount; i++) {
             members.find(name(i));
             members.removeExpired();
         }
@@ -113,11 +116,11 @@ final class FieldExpiry implements FieldNames {
 
     @Override
     public int count() {
-        return count;
+        return dueCount;
     }
 
     @Override
     public Slice name(int index) {
-        return MemberRecord.name(due[index], name);
+        return MemberRecord.name(dueRecords[index], name);
     }
 }

@@ -12,7 +12,7 @@ import java.util.concurrent.ThreadLocalRandom;
 ///
 /// As in Redis (evict.c, "LFU"): a new key begins at 5, so that it is not evicted first.
 final class Frequency {
-    private static final int INITIAL = 5;
+    private static final int INITIAL_COUNT = 5;
     private static final int COUNT_MAX = 255;
     private static final int MINUTES_MASK = 0xffff;
     private static final int MINUTES_PER_DAY = 24 * 60;
@@ -20,42 +20,42 @@ final class Frequency {
     private Frequency() {}
 
     /// The 24-bit value for a new key that is created at this time, in milliseconds since 1970.
-    static int initial(long nowMs) {
-        return ((int) (nowMs / 60_000) & MINUTES_MASK) << 8 | INITIAL;
+    static int initialMark(long nowMs) {
+        return ((int) (nowMs / 60_000) & MINUTES_MASK) << 8 | INITIAL_COUNT;
     }
 
     /// The 24-bit value for this count and the current time.
     ///
-    /// @param now the result of [#initial(long)] for the current time
-    static int of(int now, int count) {
-        return (now & ~0xff) | count;
+    /// @param nowMark the result of [#initialMark(long)] for the current time
+    static int of(int nowMark, int count) {
+        return (nowMark & ~0xff) | count;
     }
 
     /// The 24-bit value after one more use.
     ///
     /// @param mark the current 24-bit value
-    /// @param now the result of [#initial(long)] for the current time
+    /// @param nowMark the result of [#initialMark(long)] for the current time
     /// @param decayMinutes minutes without use after which the counter is decremented; 0 for never
     /// @param logFactor the larger it is, the more slowly the counter grows
-    static int afterUse(int mark, int now, int decayMinutes, int logFactor) {
-        int count = count(mark, now, decayMinutes);
+    static int markAfterUse(int mark, int nowMark, int decayMinutes, int logFactor) {
+        int count = decayedCount(mark, nowMark, decayMinutes);
         if (count < COUNT_MAX) {
-            double above = Math.max(0, count - INITIAL);
+            double above = Math.max(0, count - INITIAL_COUNT);
             if (ThreadLocalRandom.current().nextDouble() < 1.0 / (above * logFactor + 1)) {
                 count++;
             }
         }
-        return of(now, count);
+        return of(nowMark, count);
     }
 
     /// The counter of a key, reduced by the decay since its last use. There is no decay if the clock was set back by up
     /// to a day.
-    static int count(int mark, int now, int decayMinutes) {
+    static int decayedCount(int mark, int nowMark, int decayMinutes) {
         int count = mark & 0xff;
         if (decayMinutes == 0) {
             return count;
         }
-        int minutes = ((now >>> 8) - (mark >>> 8)) & MINUTES_MASK;
+        int minutes = ((nowMark >>> 8) - (mark >>> 8)) & MINUTES_MASK;
         return minutes > MINUTES_MASK - MINUTES_PER_DAY ? count : Math.max(0, count - minutes / decayMinutes);
     }
 }

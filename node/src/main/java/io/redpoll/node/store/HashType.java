@@ -22,13 +22,13 @@ final class HashType implements ValueType {
     }
 
     /// Whether Redis would store this hash with expiring fields in a listpack.
-    private static boolean fitsListpack(long home, EncodingConfig limits) {
-        if (MemberTable.count(home) > limits.hashEntriesMax()) {
+    private static boolean fitsListpack(long header, EncodingConfig limits) {
+        if (MemberTable.count(header) > limits.hashEntriesMax()) {
             return false;
         }
         var view = new Slice();
         int[] longest = {0};
-        SegmentedHashTable.forEach(MemberTable.root(home), field -> {
+        SegmentedHashTable.forEachRecord(MemberTable.root(header), field -> {
             int length = Math.max(
                     MemberRecord.nameLength(field),
                     MemberRecord.value(field, view).length());
@@ -38,18 +38,18 @@ final class HashType implements ValueType {
     }
 
     @Override
-    public long extent(int encoding, long value) {
+    public long estimateElements(int encoding, long value) {
         return MemberTable.count(value);
     }
 
     @Override
-    public long blocks(int encoding, long value) {
+    public long estimateBlocks(int encoding, long value) {
         return MemberTable.count(value);
     }
 
     @Override
-    public long bytes(int encoding, long value, long samples) {
-        return MemberTable.bytes(value, samples);
+    public long externalBytes(int encoding, long value, long samples) {
+        return MemberTable.estimateBytes(value, samples);
     }
 
     @Override

@@ -10,8 +10,8 @@ import java.util.SplittableRandom;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/// Hashes: values by field. One is opened at a time: [#open(Slice)] opens it for reading, [#claim(Slice)] for changes.
-/// The other methods apply to the opened one.
+/// Hashes: values by field. One is opened at a time: [#open(Slice)] opens it for reading, [#openForWrite(Slice)] for
+/// changes. The other methods apply to the opened one.
 ///
 /// A hash with few, short fields is packed in the key's record. A larger one, or one with fields that expire, has a
 /// table with a record for each field. Expired fields count as missing; they are removed when the hash is claimed. Used
@@ -20,13 +20,13 @@ public final class Hashes {
     /// The maximum expiry time of a field. Redis has 48 bits for it, but uses only 46 (t_hash.c).
     public static final long EXPIRY_MAX_MS = (1L << 46) - 1;
 
-    private static final int PACKED = Encoding.kind(Type.HASH, Encoding.LISTPACK);
-    private static final int TABLE = Encoding.kind(Type.HASH, Encoding.TABLE);
-    private static final int TIMED = Encoding.kind(Type.HASH, Encoding.TIMED_TABLE);
-    private static final int DRAWS_MAX = 128;
+    private static final int LISTPACK_KIND = Encoding.kind(Type.HASH, Encoding.LISTPACK);
+    private static final int TABLE_KIND = Encoding.kind(Type.HASH, Encoding.TABLE);
+    private static final int FIELD_EXPIRY_TABLE_KIND = Encoding.kind(Type.HASH, Encoding.TIMED_TABLE);
+    private static final int RANDOM_DRAWS_MAX = 128;
 
-    /// The most fields that [#randomMember()] collects in the heap.
-    private static final int UNEXPIRED_MAX = 32_768;
+    /// The most fields that [#randomUnexpiredMember()] collects in the heap.
+    private static final int UNEXPIRED_SAMPLE_MAX = 32_768;
 
     /// Receives fields of a hash, one after another; the slices are valid during the call only.
     @FunctionalInterface
@@ -61,12 +61,12 @@ public final class Hashes {
     private boolean hasExpiredFields;
 
     /// Whether the hash was opened for reading.
-    private boolean isRead;
+    private boolean isOpenForRead;
 
-    /// The records of the fields that have not expired; null unless [#randomMember()] needed them.
-    private long @Nullable [] unexpired;
+    /// The records of the fields that have not expired; null unless [#randomUnexpiredMember()] needed them.
+    private long @Nullable [] unexpiredRecords;
 
-    private int changes;
+    private int changeCount;
 
     Hashes(RecordAccess access, SegmentedHashTable segments, FieldExpiry fieldExpiry) {
         this.access = access;
@@ -82,40 +82,41 @@ public final class Hashes {
     /// @throws WrongTypeException if the key holds another type
     public boolean open(Slice newKey) {
         boolean exists = open(newKey, access.read(newKey, Type.HASH));
-        isRead = true;
-        if (hasExpiredFields && !isAnyLeft()) {
+        isOpenForRead = true;
+        if (hasExpiredFields && !hasUnexpiredField()) {
             record = 0;
             return false;
         }
         return exists;
     }
 
-    /// Opens the hash at a key for changes; the key need not exist. Afterwards, [#changed(Event)] reports the changes.
+    /// Opens the hash at a key for changes; the key need not exist. Afterwards, [#finishChanges(Event)] reports
+    /// the changes.
     ///
     /// @throws WrongTypeException if the key has another type
-    public boolean claim(Slice newKey) {
-        changes = 0;
-        boolean exists = open(newKey, access.claim(newKey, Type.HASH));
+    public boolean openForWrite(Slice newKey) {
+        changeCount = 0;
+        boolean exists = open(newKey, access.findForWrite(newKey, Type.HASH));
         return hasExpiredFields ? removeExpiredAndReopen() : exists;
     }
 
     /// Whether at least one field has not expired. Usually, such a field is among the first ones that are checked.
-    private boolean isAnyLeft() {
-        if (members.count() > FieldTimes.count(home())
-                || FieldTimes.isAnyLeft(home(), access.nowMs(), CHECKED_ON_LOOP_MAX)) {
+    private boolean hasUnexpiredField() {
+        if (members.count() > FieldTimes.expiringFieldCount(headerAddress())
+                || FieldTimes.hasUnexpiredField(headerAddress(), access.nowMs(), CHECKED_ON_LOOP_MAX)) {
             return true;
         }
         if (members.count() > CHECKED_ON_LOOP_MAX) {
-            access.removingMany();
+            access.beforeSlowExpiryWork();
         }
-        return FieldTimes.isAnyLeft(home(), access.nowMs(), Integer.MAX_VALUE);
+        return FieldTimes.hasUnexpiredField(headerAddress(), access.nowMs(), Integer.MAX_VALUE);
     }
 
     private boolean removeExpiredAndReopen() {
-        if (FieldTimes.hasMoreExpiredThan(home(), access.nowMs(), REMOVED_ON_LOOP_MAX)) {
-            access.removingMany();
+        if (FieldTimes.hasMoreExpiredThan(headerAddress(), access.nowMs(), REMOVED_ON_LOOP_MAX)) {
+            access.beforeSlowExpiryWork();
         }
-        long left = fieldExpiry.remove(key, record, FieldExpiry.ALL);
+        long left = fieldExpiry.removeExpiredFields(key, record, FieldExpiry.ALL_FIELDS);
         if (left == 0) {
             table.find(key);
         }
@@ -126,29 +127,30 @@ public final class Hashes {
         key = newKey;
         record = found;
         hasExpiredFields = false;
-        isRead = false;
-        unexpired = null;
+        isOpenForRead = false;
+        unexpiredRecords = null;
         search.reset();
         if (found == 0) {
             return false;
         }
         int kind = KeyRecord.kind(found);
-        if (kind != PACKED) {
+        if (kind != LISTPACK_KIND) {
             members.open(KeyRecord.valueAddress(found));
-            hasExpiredFields = kind == TIMED && FieldTimes.earliest(KeyRecord.valueAddress(found)) <= access.nowMs();
+            hasExpiredFields = kind == FIELD_EXPIRY_TABLE_KIND
+                    && FieldTimes.earliest(KeyRecord.valueAddress(found)) <= access.nowMs();
         }
         return true;
     }
 
     private boolean isPacked() {
-        return KeyRecord.kind(record) == PACKED;
+        return KeyRecord.kind(record) == LISTPACK_KIND;
     }
 
-    private long packed() {
+    private long listpackAddress() {
         return KeyRecord.valueAddress(record);
     }
 
-    private long home() {
+    private long headerAddress() {
         return KeyRecord.valueAddress(record);
     }
 
@@ -158,15 +160,15 @@ public final class Hashes {
             return 0;
         }
         if (isPacked()) {
-            return Listpack.count(packed()) / 2;
+            return Listpack.count(listpackAddress()) / 2;
         }
         if (!hasExpiredFields) {
             return members.count();
         }
-        if (isRead && members.count() > CHECKED_ON_LOOP_MAX) {
-            access.removingMany();
+        if (isOpenForRead && members.count() > CHECKED_ON_LOOP_MAX) {
+            access.beforeSlowExpiryWork();
         }
-        return members.count() - FieldTimes.countExpired(home(), access.nowMs());
+        return members.count() - FieldTimes.countExpired(headerAddress(), access.nowMs());
     }
 
     /// The value of a field, valid until the next call; null if there is none.
@@ -175,90 +177,90 @@ public final class Hashes {
             return null;
         }
         if (isPacked()) {
-            long entry = packedField(name);
+            long entry = findPackedField(name);
             return entry == 0 ? null : valueText.of(Listpack.next(entry));
         }
-        long member = member(name);
+        long member = findUnexpiredMember(name);
         return member == 0 ? null : MemberRecord.value(member, value);
     }
 
     public boolean has(Slice name) {
-        return record != 0 && (isPacked() ? packedField(name) != 0 : member(name) != 0);
+        return record != 0 && (isPacked() ? findPackedField(name) != 0 : findUnexpiredMember(name) != 0);
     }
 
     /// The record of a field that has not expired, or 0.
-    private long member(Slice name) {
+    private long findUnexpiredMember(Slice name) {
         long member = members.find(name);
         return hasExpiredFields && member != 0 && FieldTimes.isExpired(member, access.nowMs()) ? 0 : member;
     }
 
     /// When a field expires, in milliseconds since 1970; -1 if it does not expire, -2 if there is no such field.
     public long expiresAt(Slice name) {
-        if (!isTimed()) {
+        if (!hasFieldExpiry()) {
             return has(name) ? Strings.NO_EXPIRY : -2;
         }
-        long member = member(name);
+        long member = findUnexpiredMember(name);
         if (member == 0) {
             return -2;
         }
-        return MemberRecord.hasWord(member) ? MemberRecord.word(member) : Strings.NO_EXPIRY;
+        return MemberRecord.hasScoreOrExpiry(member) ? MemberRecord.scoreOrExpiry(member) : Strings.NO_EXPIRY;
     }
 
-    private boolean isTimed() {
-        return record != 0 && KeyRecord.kind(record) == TIMED;
+    private boolean hasFieldExpiry() {
+        return record != 0 && KeyRecord.kind(record) == FIELD_EXPIRY_TABLE_KIND;
     }
 
-    private long packedField(Slice name) {
-        return search.find(packed(), name);
+    private long findPackedField(Slice name) {
+        return search.find(listpackAddress(), name);
     }
 
     /// Iterates over all fields, in no order.
     public ElementIterator elements() {
-        expectHiddenFields(access, record);
+        offloadIfManyExpiredFields(access, record);
         return elements.open(KeyRecord.kind(record), KeyRecord.valueAddress(record), access.nowMs());
     }
 
     /// Called before an iteration over any value. The count of a hash leaves out its expired fields, but they are
     /// work, too.
-    static void expectHiddenFields(RecordAccess access, long record) {
-        long home = KeyRecord.valueAddress(record);
+    static void offloadIfManyExpiredFields(RecordAccess access, long record) {
+        long header = KeyRecord.valueAddress(record);
         if (KeyRecord.encoding(record) == Encoding.TIMED_TABLE
-                && FieldTimes.earliest(home) <= access.nowMs()
-                && MemberTable.count(home) > CHECKED_ON_LOOP_MAX) {
-            access.removingMany();
+                && FieldTimes.earliest(header) <= access.nowMs()
+                && MemberTable.count(header) > CHECKED_ON_LOOP_MAX) {
+            access.beforeSlowExpiryWork();
         }
     }
 
     /// Passes a random field to the visitor; all are about equally likely. The hash must have fields.
-    public void random(FieldVisitor visitor) {
+    public void visitRandomField(FieldVisitor visitor) {
         if (isPacked()) {
-            long entry = Listpack.seek(packed(), 2L * random.nextInt(count()));
+            long entry = Listpack.seek(listpackAddress(), 2L * random.nextInt(count()));
             visitor.visit(fieldText.of(entry), valueText.of(Listpack.next(entry)));
         } else {
-            visitField(hasExpiredFields ? randomMember() : members.random(), visitor);
+            visitField(hasExpiredFields ? randomUnexpiredMember() : members.randomRecord(), visitor);
         }
     }
 
     /// A random field that has not expired. If most fields have expired, collects the remaining ones once and picks
     /// from them, or from a random sample if there are many.
-    private long randomMember() {
-        for (int draw = 0; unexpired == null && draw < DRAWS_MAX; draw++) {
-            long member = members.random();
+    private long randomUnexpiredMember() {
+        for (int draw = 0; unexpiredRecords == null && draw < RANDOM_DRAWS_MAX; draw++) {
+            long member = members.randomRecord();
             if (!FieldTimes.isExpired(member, access.nowMs())) {
                 return member;
             }
         }
-        var records = unexpired;
+        var records = unexpiredRecords;
         if (records == null) {
             int count = count();
-            records = new long[Math.min(count, UNEXPIRED_MAX)];
+            records = new long[Math.min(count, UNEXPIRED_SAMPLE_MAX)];
             var all = elements();
             for (int i = 0; i < records.length && all.next(); count--) {
                 if (random.nextInt(count) < records.length - i) {
-                    records[i++] = all.member();
+                    records[i++] = all.memberRecord();
                 }
             }
-            unexpired = records;
+            unexpiredRecords = records;
         }
         return records[random.nextInt(records.length)];
     }
@@ -302,121 +304,122 @@ public final class Hashes {
     }
 
     private boolean put(Slice name, Slice newValue, boolean keepsExpiry) {
-        changes++;
+        changeCount++;
         if (record == 0) {
             create();
         }
-        if (isPacked() && !fits(name, newValue)) {
-            unpack(TABLE, MemberTable.HOME_BYTES);
+        if (isPacked() && !staysPackedWith(name, newValue)) {
+            convertListpackToTable(TABLE_KIND, MemberTable.HEADER_BYTES);
         }
         return isPacked() ? putPacked(name, newValue) : putMember(name, newValue, keepsExpiry);
     }
 
     private void create() {
-        table.create(key, PACKED, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
+        table.create(key, LISTPACK_KIND, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
         record = table.find(key);
-        Listpack.create(packed());
+        Listpack.create(listpackAddress());
     }
 
     /// Whether the hash can stay packed with this field.
-    private boolean fits(Slice name, Slice newValue) {
+    private boolean staysPackedWith(Slice name, Slice newValue) {
         var limits = access.encodings();
         return name.length() <= limits.hashValueBytesMax()
                 && newValue.length() <= limits.hashValueBytesMax()
-                && Listpack.mayGrow(Listpack.bytes(packed()), name.length() + (long) newValue.length(), 2)
+                && Listpack.canGrow(Listpack.bytes(listpackAddress()), name.length() + (long) newValue.length(), 2)
                 && (count() < limits.hashEntriesMax() || (count() == limits.hashEntriesMax() && has(name)));
     }
 
     private void appendPacked(Slice name, Slice newValue) {
-        resize(Listpack.bytes(packed()) + Listpack.entryBytes(name) + Listpack.entryBytes(newValue));
-        Listpack.insert(packed(), Listpack.end(packed()), name);
-        Listpack.insert(packed(), Listpack.end(packed()), newValue);
-        search.added(name);
+        resizeListpack(Listpack.bytes(listpackAddress()) + Listpack.entryBytes(name) + Listpack.entryBytes(newValue));
+        Listpack.insert(listpackAddress(), Listpack.end(listpackAddress()), name);
+        Listpack.insert(listpackAddress(), Listpack.end(listpackAddress()), newValue);
+        search.onNameAdded(name);
     }
 
     private boolean putPacked(Slice name, Slice newValue) {
-        long entry = packedField(name);
+        long entry = findPackedField(name);
         if (entry == 0) {
             appendPacked(name, newValue);
             return true;
         }
         int newBytes = Listpack.entryBytes(newValue);
-        int bytes = Listpack.bytes(packed());
-        long offset = Listpack.next(entry) - packed();
-        int growth = newBytes - Listpack.bytesOf(packed() + offset);
+        int bytes = Listpack.bytes(listpackAddress());
+        long offset = Listpack.next(entry) - listpackAddress();
+        int growth = newBytes - Listpack.bytesOf(listpackAddress() + offset);
         if (growth > 0) {
-            resize(bytes + growth);
+            resizeListpack(bytes + growth);
         }
-        Listpack.replace(packed(), packed() + offset, newValue);
+        Listpack.replace(listpackAddress(), listpackAddress() + offset, newValue);
         if (growth < 0) {
-            resize(bytes + growth);
+            resizeListpack(bytes + growth);
         }
         return false;
     }
 
-    private void resize(int bytes) {
+    private void resizeListpack(int bytes) {
         record = table.resize(record, bytes, false);
     }
 
     private boolean putMember(Slice name, Slice newValue, boolean keepsExpiry) {
         long member = members.find(name);
-        if (member != 0 && MemberRecord.hasWord(member)) {
-            putTimed(member, name, newValue, keepsExpiry);
+        if (member != 0 && MemberRecord.hasScoreOrExpiry(member)) {
+            replaceExpiringField(member, name, newValue, keepsExpiry);
             return false;
         }
         boolean isNew = member == 0;
         long written = isNew
-                ? members.add(name, MemberRecord.VALUE, newValue.length())
-                : members.replace(member, name, MemberRecord.VALUE, newValue.length());
+                ? members.add(name, MemberRecord.HAS_VALUE, newValue.length())
+                : members.replace(member, name, MemberRecord.HAS_VALUE, newValue.length());
         Memory.copy(newValue.address(), MemberRecord.valueAddress(written), newValue.length());
         return isNew;
     }
 
-    private void putTimed(long member, Slice name, Slice newValue, boolean keepsExpiry) {
-        long at = MemberRecord.word(member);
-        int parts = keepsExpiry ? MemberRecord.VALUE | MemberRecord.WORD : MemberRecord.VALUE;
+    private void replaceExpiringField(long member, Slice name, Slice newValue, boolean keepsExpiry) {
+        long at = MemberRecord.scoreOrExpiry(member);
+        int parts = keepsExpiry ? MemberRecord.HAS_VALUE | MemberRecord.HAS_SCORE_OR_EXPIRY : MemberRecord.HAS_VALUE;
         long written = members.replace(member, name, parts, newValue.length());
         Memory.copy(newValue.address(), MemberRecord.valueAddress(written), newValue.length());
         if (keepsExpiry) {
-            MemberRecord.setWord(written, at);
+            MemberRecord.setScoreOrExpiry(written, at);
         } else {
-            FieldTimes.setCount(home(), FieldTimes.count(home()) - 1);
+            FieldTimes.setExpiringFieldCount(headerAddress(), FieldTimes.expiringFieldCount(headerAddress()) - 1);
             convertIfNoFieldExpires();
         }
     }
 
     /// Converts the hash to the encoding without expiry times, if no field has an expiry time any more.
     private void convertIfNoFieldExpires() {
-        if (FieldTimes.count(home()) == 0) {
-            record = table.convert(record, TABLE, MemberTable.HOME_BYTES);
-            members.open(home());
+        if (FieldTimes.expiringFieldCount(headerAddress()) == 0) {
+            record = table.convertEncoding(record, TABLE_KIND, MemberTable.HEADER_BYTES);
+            members.open(headerAddress());
         }
     }
 
     /// Sets the expiry time, which must be in the future, of an existing field of the current hash.
     public void expireAt(Slice name, long atMs) {
-        changes++;
-        if (!isTimed()) {
-            makeTimed();
+        changeCount++;
+        if (!hasFieldExpiry()) {
+            convertToFieldExpiryTable();
         }
         long member = members.find(name);
-        if (!MemberRecord.hasWord(member)) {
-            member = members.replace(member, name, MemberRecord.VALUE | MemberRecord.WORD);
-            FieldTimes.setCount(home(), FieldTimes.count(home()) + 1);
+        if (!MemberRecord.hasScoreOrExpiry(member)) {
+            member = members.replaceKeepingValue(
+                    member, name, MemberRecord.HAS_VALUE | MemberRecord.HAS_SCORE_OR_EXPIRY);
+            FieldTimes.setExpiringFieldCount(headerAddress(), FieldTimes.expiringFieldCount(headerAddress()) + 1);
         }
-        MemberRecord.setWord(member, atMs);
-        members.expect(atMs);
-        table.expectFields(record);
+        MemberRecord.setScoreOrExpiry(member, atMs);
+        members.lowerEarliestExpiry(atMs);
+        table.noteFieldExpiry(record);
     }
 
-    private void makeTimed() {
+    private void convertToFieldExpiryTable() {
         if (isPacked()) {
-            unpack(TIMED, FieldTimes.HOME_BYTES);
+            convertListpackToTable(FIELD_EXPIRY_TABLE_KIND, FieldTimes.HEADER_BYTES);
         } else {
-            record = table.convert(record, TIMED, FieldTimes.HOME_BYTES);
-            members.open(home());
+            record = table.convertEncoding(record, FIELD_EXPIRY_TABLE_KIND, FieldTimes.HEADER_BYTES);
+            members.open(headerAddress());
         }
-        FieldTimes.create(home());
+        FieldTimes.create(headerAddress());
     }
 
     /// Removes the expiry time of a field of the current hash; returns whether it had one.
@@ -424,21 +427,21 @@ public final class Hashes {
         if (expiresAt(name) < 0) {
             return false;
         }
-        changes++;
-        members.replace(members.find(name), name, MemberRecord.VALUE);
-        FieldTimes.setCount(home(), FieldTimes.count(home()) - 1);
+        changeCount++;
+        members.replaceKeepingValue(members.find(name), name, MemberRecord.HAS_VALUE);
+        FieldTimes.setExpiringFieldCount(headerAddress(), FieldTimes.expiringFieldCount(headerAddress()) - 1);
         convertIfNoFieldExpires();
         return true;
     }
 
     /// Converts a packed hash to a table, in which each field has its own record.
-    private void unpack(int kind, int homeBytes) {
-        int bytes = Listpack.bytes(packed());
+    private void convertListpackToTable(int kind, int headerBytes) {
+        int bytes = Listpack.bytes(listpackAddress());
         long copy = cache.allocate(bytes);
-        Memory.copy(packed(), copy, bytes);
-        record = table.replace(record, key, kind, homeBytes, KeyRecord.expiresAt(record));
+        Memory.copy(listpackAddress(), copy, bytes);
+        record = table.replace(record, key, kind, headerBytes, KeyRecord.expiresAt(record));
         members.create(KeyRecord.valueAddress(record));
-        for (var all = elements.open(PACKED, copy); all.next(); ) {
+        for (var all = elements.open(LISTPACK_KIND, copy); all.next(); ) {
             putMember(all.name(), all.value(), false);
         }
         cache.free(copy, bytes);
@@ -450,44 +453,44 @@ public final class Hashes {
             return false;
         }
         if (isPacked()) {
-            long entry = packedField(name);
+            long entry = findPackedField(name);
             if (entry == 0) {
                 return false;
             }
-            Listpack.remove(packed(), entry, 2);
-            resize(Listpack.bytes(packed()));
+            Listpack.remove(listpackAddress(), entry, 2);
+            resizeListpack(Listpack.bytes(listpackAddress()));
         } else {
             long member = members.find(name);
             if (member == 0) {
                 return false;
             }
-            if (MemberRecord.hasWord(member)) {
-                members.removeTimed();
+            if (MemberRecord.hasScoreOrExpiry(member)) {
+                members.removeWithExpiry();
                 convertIfNoFieldExpires();
             } else {
                 members.remove();
             }
         }
-        changes++;
+        changeCount++;
         return true;
     }
 
     /// Completes the changes of the current hash: reports them as one event, and removes the key if no field is left.
     /// Does nothing if nothing was changed.
-    public void changed(Event event) {
-        changed(event, null);
+    public void finishChanges(Event event) {
+        finishChanges(event, null);
     }
 
-    /// Like [#changed(Event)].
+    /// Like [#finishChanges(Event)].
     ///
-    /// @param more an additional event to report, or null
-    public void changed(Event event, @Nullable Event more) {
-        if (changes == 0) {
+    /// @param extraEvent an additional event to report, or null
+    public void finishChanges(Event event, @Nullable Event extraEvent) {
+        if (changeCount == 0) {
             return;
         }
-        access.changed(key, event);
-        if (more != null) {
-            access.reportEvent(key, more);
+        access.reportChange(key, event);
+        if (extraEvent != null) {
+            access.reportEvent(key, extraEvent);
         }
         if (count() == 0) {
             table.find(key);

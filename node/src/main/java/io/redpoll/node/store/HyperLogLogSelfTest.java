@@ -13,7 +13,7 @@ final class HyperLogLogSelfTest {
     private static final int ELEMENTS = 100_000;
 
     /// The largest accepted error, in standard errors. It is exceeded by chance less than once in 10⁸ tests.
-    private static final double ERRORS_MAX = 6;
+    private static final double STANDARD_ERRORS_MAX = 6;
 
     /// Not `hll-sparse-max-bytes`, because each element scans the sparse encoding.
     private static final int SPARSE_BYTES_MAX = 3_000;
@@ -24,13 +24,13 @@ final class HyperLogLogSelfTest {
     @Nullable
     String run() {
         try (var arena = Arena.ofConfined()) {
-            var wrong =
-                    registers(arena.allocate(HyperLogLogSketch.DENSE_BYTES, 8).address());
-            return wrong == null ? estimates(arena.allocate(8, 8).address()) : wrong;
+            var wrong = checkRegisters(
+                    arena.allocate(HyperLogLogSketch.DENSE_BYTES, 8).address());
+            return wrong == null ? checkEstimates(arena.allocate(8, 8).address()) : wrong;
         }
     }
 
-    private @Nullable String registers(long address) {
+    private @Nullable String checkRegisters(long address) {
         var expected = new int[HyperLogLogSketch.REGISTERS];
         for (int round = 0; round < ROUNDS; round++) {
             for (int i = 0; i < expected.length; i++) {
@@ -47,7 +47,7 @@ final class HyperLogLogSelfTest {
         return null;
     }
 
-    private @Nullable String estimates(long number) {
+    private @Nullable String checkEstimates(long elementAddress) {
         var dense = new HyperLogLogSketch();
         dense.create(SPARSE_BYTES_MAX);
         dense.toDense();
@@ -57,20 +57,21 @@ final class HyperLogLogSelfTest {
         long salt = random.nextLong();
         int next = 1;
         for (int added = 1; added <= ELEMENTS; added++) {
-            Memory.putLong(number, added ^ salt);
-            dense.add(element.point(number, 8));
+            Memory.putLong(elementAddress, added ^ salt);
+            dense.add(element.point(elementAddress, 8));
             sparse.add(element);
             if (added == next) {
                 if (added < SPARSE_BYTES_MAX / 2 && HyperLogLogSketch.isDense(sparse.address())) {
                     return "sparse encoding not used";
                 }
-                long estimate = count(dense);
-                if (estimate != count(sparse)) {
+                long estimate = estimateCardinality(dense);
+                if (estimate != estimateCardinality(sparse)) {
                     return "dense/sparse disagree";
                 }
                 long error = Math.abs(estimate - added);
-                double bound =
-                        added == 10 ? 1 : Math.ceil(ERRORS_MAX * 1.04 / Math.sqrt(HyperLogLogSketch.REGISTERS) * added);
+                double bound = added == 10
+                        ? 1
+                        : Math.ceil(STANDARD_ERRORS_MAX * 1.04 / Math.sqrt(HyperLogLogSketch.REGISTERS) * added);
                 if (error > bound) {
                     return "Too big error. card:" + added + " abserr:" + error;
                 }
@@ -80,9 +81,9 @@ final class HyperLogLogSelfTest {
         return null;
     }
 
-    private static long count(HyperLogLogSketch sketch) {
+    private static long estimateCardinality(HyperLogLogSketch sketch) {
         var histogram = new int[64];
-        HyperLogLogSketch.count(sketch.address(), sketch.length(), histogram);
+        HyperLogLogSketch.fillHistogram(sketch.address(), sketch.length(), histogram);
         return Cardinality.of(histogram);
     }
 }

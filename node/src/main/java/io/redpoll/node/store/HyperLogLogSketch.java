@@ -40,39 +40,39 @@ import org.jspecify.annotations.Nullable;
 final class HyperLogLogSketch {
     static final int REGISTERS = 1 << 14;
     static final int HEADER_BYTES = 16;
-    static final int CARDINALITY_AT = 8;
+    static final int CARDINALITY_OFFSET = 8;
     static final int DENSE_BYTES = HEADER_BYTES + REGISTERS * 6 / 8;
 
     private static final int MAGIC = 'H' | ('Y' << 8) | ('L' << 16) | ('L' << 24);
     private static final int DENSE = 0;
     private static final int SPARSE = 1;
-    private static final long OUT_OF_DATE = Long.MIN_VALUE;
+    private static final long STALE_CARDINALITY_BIT = Long.MIN_VALUE;
     private static final int EMPTY_BYTES = HEADER_BYTES + 2;
 
     private static final int SPARSE_RUN_MAX = 32;
-    private static final int SPARSE_VALUES_MAX = 4;
-    private static final int SPARSE_ZEROS_MAX = 64;
+    private static final int VALUE_CODE_SPAN_MAX = 4;
+    private static final int SHORT_ZERO_CODE_SPAN_MAX = 64;
 
     /// No valid sketch is longer, because each code describes at least one register.
     private static final int SPARSE_BYTES_LIMIT = HEADER_BYTES + 2 * REGISTERS;
 
-    private static final int COPY_BYTES = SPARSE_BYTES_LIMIT + 8;
+    private static final int SPARSE_COPY_BYTES = SPARSE_BYTES_LIMIT + 8;
 
     /// The `hll-sparse-max-bytes` of a replay, and the default of Redis. If a sketch is longer already, a replay
     /// applies no limit to it.
-    private static final int JOURNAL_BYTES_MAX = 3000;
+    private static final int REPLAY_SPARSE_BYTES_MAX = 3000;
 
     private static final long HASH_SEED = 0xadc83b19L;
 
-    private @Nullable MemorySegment copies;
-    private long copy;
-    private long denseCopy;
+    private @Nullable MemorySegment scratchMemory;
+    private long sparseCopyAddress;
+    private long denseCopyAddress;
     private long address;
     private int length;
     private boolean isCopied;
     private int sparseBytesMax;
-    private int journalBytesMax;
-    private boolean differsFromJournal;
+    private int replaySparseBytesMax;
+    private boolean differsOnReplay;
 
     /// Whether the bytes look like a HyperLogLog. The registers are not checked.
     static boolean isSketch(long address, int length) {
@@ -88,33 +88,33 @@ final class HyperLogLogSketch {
     }
 
     /// The cardinality that the sketch contains, negative if it is out of date.
-    static long cardinality(long address) {
-        return Memory.getLong(address + CARDINALITY_AT);
+    static long cachedCardinality(long address) {
+        return Memory.getLong(address + CARDINALITY_OFFSET);
     }
 
-    static void setCardinality(long address, long cardinality) {
-        Memory.putLong(address + CARDINALITY_AT, cardinality);
+    static void setCachedCardinality(long address, long cardinality) {
+        Memory.putLong(address + CARDINALITY_OFFSET, cardinality);
     }
 
     // The following methods apply to the current sketch.
 
     /// Starts an empty sketch in the working copy.
     void create(int bytesMax) {
-        prepare(bytesMax, EMPTY_BYTES);
-        address = copy;
+        prepareScratchAndLimits(bytesMax, EMPTY_BYTES);
+        address = sparseCopyAddress;
         length = EMPTY_BYTES;
         isCopied = true;
         Memory.putInt(address, MAGIC);
         Memory.putInt(address + 4, SPARSE);
-        setCardinality(address, 0);
-        putZeros(address + HEADER_BYTES, REGISTERS, 2);
+        setCachedCardinality(address, 0);
+        putZeroCode(address + HEADER_BYTES, REGISTERS, 2);
     }
 
     /// Begins to work on a sketch: in place if it is dense, otherwise in a copy.
     ///
     /// @param bytesMax `hll-sparse-max-bytes`
     void open(long value, int valueLength, int bytesMax) {
-        prepare(bytesMax, valueLength);
+        prepareScratchAndLimits(bytesMax, valueLength);
         length = valueLength;
         isCopied = !isDense(value);
         if (!isCopied) {
@@ -124,29 +124,29 @@ final class HyperLogLogSketch {
         if (valueLength > SPARSE_BYTES_LIMIT) {
             throw InvalidHyperLogLogException.CORRUPTED;
         }
-        address = copy;
+        address = sparseCopyAddress;
         Memory.copy(value, address, valueLength);
     }
 
-    private void prepare(int bytesMax, int valueLength) {
-        if (copies == null) {
-            copies = Arena.ofAuto().allocate(COPY_BYTES + DENSE_BYTES, 8);
-            copy = copies.address();
-            denseCopy = copy + COPY_BYTES;
+    private void prepareScratchAndLimits(int bytesMax, int valueLength) {
+        if (scratchMemory == null) {
+            scratchMemory = Arena.ofAuto().allocate(SPARSE_COPY_BYTES + DENSE_BYTES, 8);
+            sparseCopyAddress = scratchMemory.address();
+            denseCopyAddress = sparseCopyAddress + SPARSE_COPY_BYTES;
         }
         sparseBytesMax = Math.min(bytesMax, SPARSE_BYTES_LIMIT);
-        journalBytesMax = valueLength > JOURNAL_BYTES_MAX ? SPARSE_BYTES_LIMIT : JOURNAL_BYTES_MAX;
-        differsFromJournal = false;
+        replaySparseBytesMax = valueLength > REPLAY_SPARSE_BYTES_MAX ? SPARSE_BYTES_LIMIT : REPLAY_SPARSE_BYTES_MAX;
+        differsOnReplay = false;
     }
 
     /// Replaces the configured limit with one that depends only on the sketch.
-    void useLimitOfJournal() {
-        sparseBytesMax = journalBytesMax;
+    void useReplaySparseLimit() {
+        sparseBytesMax = replaySparseBytesMax;
     }
 
-    /// Whether the changes would give other bytes after [#useLimitOfJournal()].
-    boolean differsFromJournal() {
-        return differsFromJournal;
+    /// Whether the changes would give other bytes after [#useReplaySparseLimit()].
+    boolean differsOnReplay() {
+        return differsOnReplay;
     }
 
     long address() {
@@ -167,21 +167,21 @@ final class HyperLogLogSketch {
     }
 
     /// Marks the stored cardinality as out of date.
-    void invalidate() {
-        setCardinality(address, cardinality(address) | OUT_OF_DATE);
+    void invalidateCardinality() {
+        setCachedCardinality(address, cachedCardinality(address) | STALE_CARDINALITY_BIT);
     }
 
     /// Adds an element; returns whether a register has changed.
     boolean add(Slice element) {
         long hash = MurmurHash.of(element.address(), element.length(), HASH_SEED);
         int run = Long.numberOfTrailingZeros((hash >>> 14) | (1L << 50)) + 1;
-        return raise((int) hash & (REGISTERS - 1), run);
+        return raiseRegister((int) hash & (REGISTERS - 1), run);
     }
 
     /// Raises a register to at least this value; returns whether it was lower.
     ///
     /// @throws InvalidHyperLogLogException if the codes end before the register
-    boolean raise(int register, int run) {
+    boolean raiseRegister(int register, int run) {
         return isDense(address) ? raiseDense(address + HEADER_BYTES, register, run) : raiseSparse(register, run);
     }
 
@@ -215,58 +215,58 @@ final class HyperLogLogSketch {
 
     private boolean raiseSparse(int register, int run) {
         if (run > SPARSE_RUN_MAX) {
-            return raiseInDense(register, run);
+            return convertToDenseAndRaise(register, run);
         }
         long end = address + length;
         long at = address + HEADER_BYTES;
         long before = at;
         int first = 0;
-        while (at < end && register >= first + span(at, end)) {
-            first += span(at, end);
+        while (at < end && register >= first + codeSpan(at, end)) {
+            first += codeSpan(at, end);
             before = at;
             at += codeBytes(at);
         }
         if (at + codeBytes(at) > end) {
             throw InvalidHyperLogLogException.CORRUPTED;
         }
-        int old = isValues(at) ? value(at) : 0;
+        int old = isValueCode(at) ? codeValue(at) : 0;
         if (old >= run) {
             return false;
         }
         int left = register - first;
-        int right = first + span(at, end) - 1 - register;
-        int leftBytes = bytesFor(left, old);
-        int rightBytes = bytesFor(right, old);
+        int right = first + codeSpan(at, end) - 1 - register;
+        int leftBytes = codeBytesFor(left, old);
+        int rightBytes = codeBytesFor(right, old);
         int more = leftBytes + 1 + rightBytes - codeBytes(at);
         int grownBytes = more > 0 ? length + more : 0;
-        differsFromJournal |= (grownBytes > sparseBytesMax) != (grownBytes > journalBytesMax);
+        differsOnReplay |= (grownBytes > sparseBytesMax) != (grownBytes > replaySparseBytesMax);
         if (grownBytes > sparseBytesMax) {
-            return raiseInDense(register, run);
+            return convertToDenseAndRaise(register, run);
         }
         long next = at + codeBytes(at);
         if (next < end) {
             Memory.move(next, next + more, end - next);
         }
-        putRegisters(at, left, leftBytes, old);
-        putValues(at + leftBytes, run, 1);
-        putRegisters(at + leftBytes + 1, right, rightBytes, old);
+        putCode(at, left, leftBytes, old);
+        putValueCode(at + leftBytes, run, 1);
+        putCode(at + leftBytes + 1, right, rightBytes, old);
         length += more;
-        join(before);
+        mergeAdjacentCodes(before);
         return true;
     }
 
     /// Merges adjacent codes that have the same value. Like Redis, checks only five codes.
-    private void join(long from) {
+    private void mergeAdjacentCodes(long from) {
         long at = from;
         for (int left = 5; left > 0 && at < address + length; left--) {
             long next = at + 1;
-            if (!isValues(at)) {
+            if (!isValueCode(at)) {
                 at += codeBytes(at);
             } else if (next < address + length
-                    && isValues(next)
-                    && value(at) == value(next)
-                    && valuesSpan(at) + valuesSpan(next) <= SPARSE_VALUES_MAX) {
-                putValues(at, value(at), valuesSpan(at) + valuesSpan(next));
+                    && isValueCode(next)
+                    && codeValue(at) == codeValue(next)
+                    && valueCodeSpan(at) + valueCodeSpan(next) <= VALUE_CODE_SPAN_MAX) {
+                putValueCode(at, codeValue(at), valueCodeSpan(at) + valueCodeSpan(next));
                 Memory.move(next + 1, next, address + length - next - 1);
                 length--;
             } else {
@@ -275,7 +275,7 @@ final class HyperLogLogSketch {
         }
     }
 
-    private boolean raiseInDense(int register, int run) {
+    private boolean convertToDenseAndRaise(int register, int run) {
         toDense();
         return raiseDense(address + HEADER_BYTES, register, run);
     }
@@ -285,19 +285,19 @@ final class HyperLogLogSketch {
         if (isDense(address)) {
             return false;
         }
-        Memory.fill(denseCopy, DENSE_BYTES, (byte) 0);
-        Memory.copy(address, denseCopy, HEADER_BYTES);
-        Memory.putByte(denseCopy + 4, (byte) DENSE);
+        Memory.fill(denseCopyAddress, DENSE_BYTES, (byte) 0);
+        Memory.copy(address, denseCopyAddress, HEADER_BYTES);
+        Memory.putByte(denseCopyAddress + 4, (byte) DENSE);
         long end = address + length;
         int register = 0;
         for (long at = address + HEADER_BYTES; at < end; at += codeBytes(at)) {
-            int span = span(at, end);
+            int span = codeSpan(at, end);
             if (register + span > REGISTERS) {
                 throw InvalidHyperLogLogException.CORRUPTED;
             }
-            if (isValues(at)) {
+            if (isValueCode(at)) {
                 for (int i = 0; i < span; i++) {
-                    putDenseRegister(denseCopy + HEADER_BYTES, register + i, value(at));
+                    putDenseRegister(denseCopyAddress + HEADER_BYTES, register + i, codeValue(at));
                 }
             }
             register += span;
@@ -305,7 +305,7 @@ final class HyperLogLogSketch {
         if (register != REGISTERS) {
             throw InvalidHyperLogLogException.CORRUPTED;
         }
-        address = denseCopy;
+        address = denseCopyAddress;
         length = DENSE_BYTES;
         return true;
     }
@@ -327,13 +327,13 @@ final class HyperLogLogSketch {
         long end = address + length;
         int register = 0;
         for (long at = address + HEADER_BYTES; at < end; at += codeBytes(at)) {
-            int span = span(at, end);
+            int span = codeSpan(at, end);
             if (register + span > REGISTERS) {
                 throw InvalidHyperLogLogException.CORRUPTED;
             }
-            if (isValues(at)) {
+            if (isValueCode(at)) {
                 for (int i = 0; i < span; i++) {
-                    raiseByte(registers + register + i, value(at));
+                    raiseByte(registers + register + i, codeValue(at));
                 }
             }
             register += span;
@@ -356,7 +356,7 @@ final class HyperLogLogSketch {
     }
 
     /// Counts how many registers have each value; `histogram` has 64 elements.
-    static void count(long address, int length, int[] histogram) {
+    static void fillHistogram(long address, int length, int[] histogram) {
         if (isDense(address)) {
             for (int i = 0; i < REGISTERS; i += 8) {
                 long eight = eightDenseRegisters(address + HEADER_BYTES, i);
@@ -369,8 +369,8 @@ final class HyperLogLogSketch {
         long end = address + length;
         int register = 0;
         for (long at = address + HEADER_BYTES; at < end; at += codeBytes(at)) {
-            int span = span(at, end);
-            histogram[isValues(at) ? value(at) : 0] += span;
+            int span = codeSpan(at, end);
+            histogram[isValueCode(at) ? codeValue(at) : 0] += span;
             register += span;
             if (register > REGISTERS) {
                 break;
@@ -382,7 +382,7 @@ final class HyperLogLogSketch {
     }
 
     /// The codes of a sparse sketch as text: `z:`, `Z:` and `v:` for the three kinds.
-    static String decode(long address, int length) {
+    static String describeSparseCodes(long address, int length) {
         if (length > SPARSE_BYTES_LIMIT) {
             throw InvalidHyperLogLogException.CORRUPTED;
         }
@@ -392,19 +392,19 @@ final class HyperLogLogSketch {
             if (!text.isEmpty()) {
                 text.append(' ');
             }
-            if (isValues(at)) {
-                text.append("v:").append(value(at)).append(',');
+            if (isValueCode(at)) {
+                text.append("v:").append(codeValue(at)).append(',');
             } else {
                 text.append(codeBytes(at) == 2 ? "Z:" : "z:");
             }
-            text.append(span(at, end));
+            text.append(codeSpan(at, end));
         }
         return text.toString();
     }
 
     // The following methods read the codes of sparse registers.
 
-    private static boolean isValues(long at) {
+    private static boolean isValueCode(long at) {
         return Memory.getByte(at) < 0;
     }
 
@@ -415,10 +415,10 @@ final class HyperLogLogSketch {
     /// How many registers the code describes.
     ///
     /// @param end the address after the last code; a missing second byte counts as 0
-    private static int span(long at, long end) {
+    private static int codeSpan(long at, long end) {
         int code = Memory.getByte(at);
         if (code < 0) {
-            return valuesSpan(at);
+            return valueCodeSpan(at);
         }
         if (code < 0x40) {
             return code + 1;
@@ -427,37 +427,37 @@ final class HyperLogLogSketch {
         return ((code & 63) << 8) + second + 1;
     }
 
-    private static int valuesSpan(long at) {
+    private static int valueCodeSpan(long at) {
         return (Memory.getByte(at) & 3) + 1;
     }
 
-    private static int value(long at) {
+    private static int codeValue(long at) {
         return ((Memory.getByte(at) >> 2) & 31) + 1;
     }
 
     /// The size of the code for this many registers.
     ///
     /// @param run the value of these registers
-    private static int bytesFor(int span, int run) {
+    private static int codeBytesFor(int span, int run) {
         if (span == 0) {
             return 0;
         }
-        return run == 0 && span > SPARSE_ZEROS_MAX ? 2 : 1;
+        return run == 0 && span > SHORT_ZERO_CODE_SPAN_MAX ? 2 : 1;
     }
 
-    private static void putRegisters(long at, int span, int bytes, int run) {
+    private static void putCode(long at, int span, int bytes, int run) {
         if (span > 0 && run > 0) {
-            putValues(at, run, span);
+            putValueCode(at, run, span);
         } else if (span > 0) {
-            putZeros(at, span, bytes);
+            putZeroCode(at, span, bytes);
         }
     }
 
-    private static void putValues(long at, int run, int span) {
+    private static void putValueCode(long at, int run, int span) {
         Memory.putByte(at, (byte) (0x80 | ((run - 1) << 2) | (span - 1)));
     }
 
-    private static void putZeros(long at, int span, int bytes) {
+    private static void putZeroCode(long at, int span, int bytes) {
         if (bytes == 1) {
             Memory.putByte(at, (byte) (span - 1));
         } else {

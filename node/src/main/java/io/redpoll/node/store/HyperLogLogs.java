@@ -19,9 +19,9 @@ public final class HyperLogLogs {
     private final Strings strings;
     private final HyperLogLogSketch sketch = new HyperLogLogSketch();
     private final int[] histogram = new int[64];
-    private @Nullable MemorySegment memory;
-    private long registers;
-    private boolean isDense;
+    private @Nullable MemorySegment unionMemory;
+    private long unionRegistersAddress;
+    private boolean isUnionDense;
     private final Slice view = new Slice();
     private boolean isChanged;
 
@@ -40,32 +40,32 @@ public final class HyperLogLogs {
     }
 
     /// Begins to add elements to a key, which is created if needed. The caller must use no other key until it calls
-    /// [#close(Slice)] or [#merge(Slice)].
+    /// [#close(Slice)] or [#mergeUnionInto(Slice)].
     public void open(Slice key) {
-        long record = strings.claim(key);
+        long record = strings.findForWrite(key);
         isChanged = record == 0;
         if (record == 0) {
-            sketch.create(bytesMax());
+            sketch.create(sparseBytesMax());
             return;
         }
         requireSketch(record);
-        sketch.open(KeyRecord.valueAddress(record), KeyRecord.valueLength(record), bytesMax());
+        sketch.open(KeyRecord.valueAddress(record), KeyRecord.valueLength(record), sparseBytesMax());
     }
 
     /// Ignores `hll-sparse-max-bytes` for the open key, because a replay must give the same bytes with any setting.
-    public void useLimitOfJournal() {
-        sketch.useLimitOfJournal();
+    public void useReplaySparseLimit() {
+        sketch.useReplaySparseLimit();
     }
 
     /// The string that was just stored, if a replay of the command would store another one; otherwise null. Valid until
     /// the next key is opened.
     public @Nullable Slice valueToJournal() {
-        return sketch.differsFromJournal() ? view.point(sketch.address(), sketch.length()) : null;
+        return sketch.differsOnReplay() ? view.point(sketch.address(), sketch.length()) : null;
     }
 
     /// The most work, in units of 100 ns, of raising so many registers of the open key. In a sparse sketch, each
     /// search for a register starts at the first code.
-    public long stepsToRaise(long count) {
+    public long stepsToRaiseRegisters(long count) {
         if (HyperLogLogSketch.isDense(sketch.address())) {
             return 0;
         }
@@ -83,7 +83,7 @@ public final class HyperLogLogs {
     /// @return whether the key is new or a register has changed
     public boolean close(Slice key) {
         if (isChanged) {
-            sketch.invalidate();
+            sketch.invalidateCardinality();
             store(key);
         }
         return isChanged;
@@ -96,64 +96,65 @@ public final class HyperLogLogs {
             record = record == 0 ? strings.create(key, length) : table.resize(record, length, false);
             Memory.copy(sketch.address(), KeyRecord.valueAddress(record), length);
         }
-        KeyRecord.setKind(record, Strings.EDITED);
-        access.changed(key, Event.PFADD);
+        KeyRecord.setKind(record, Strings.EDITED_KIND);
+        access.reportChange(key, Event.PFADD);
     }
 
     /// The estimated number of elements; 0 if there is no key.
     public long count(Slice key) {
-        long record = read(key);
+        long record = readSketchRecord(key);
         return record == 0 ? 0 : count(record);
     }
 
     private long count(long record) {
         long address = KeyRecord.valueAddress(record);
-        long known = HyperLogLogSketch.cardinality(address);
+        long known = HyperLogLogSketch.cachedCardinality(address);
         if (known >= 0) {
             return known;
         }
         Arrays.fill(histogram, 0);
-        HyperLogLogSketch.count(address, KeyRecord.valueLength(record), histogram);
+        HyperLogLogSketch.fillHistogram(address, KeyRecord.valueLength(record), histogram);
         return Cardinality.of(histogram);
     }
 
     /// Like [#count(Slice)], and caches the result in the value. That does not count as a change, but the
     /// listener must journal it, because string commands can read these bytes.
     public long countAndCache(Slice key) {
-        long record = read(key);
+        long record = readSketchRecord(key);
         if (record == 0) {
             return 0;
         }
         long counted = count(record);
         long address = KeyRecord.valueAddress(record);
-        if (HyperLogLogSketch.cardinality(address) < 0) {
-            table.beforeChange();
-            HyperLogLogSketch.setCardinality(address, counted);
-            int at = HyperLogLogSketch.CARDINALITY_AT;
-            access.cached(key, at, view.point(address + at, Long.BYTES));
+        if (HyperLogLogSketch.cachedCardinality(address) < 0) {
+            table.snapshotBeforeChange();
+            HyperLogLogSketch.setCachedCardinality(address, counted);
+            int at = HyperLogLogSketch.CARDINALITY_OFFSET;
+            access.reportCachedResult(key, at, view.point(address + at, Long.BYTES));
         }
         return counted;
     }
 
     /// Begins a union of keys.
     public void begin() {
-        if (memory == null) {
-            memory = Arena.ofAuto().allocate(HyperLogLogSketch.REGISTERS, 8);
-            registers = memory.address();
+        if (unionMemory == null) {
+            unionMemory = Arena.ofAuto().allocate(HyperLogLogSketch.REGISTERS, 8);
+            unionRegistersAddress = unionMemory.address();
         }
-        Memory.fill(registers, HyperLogLogSketch.REGISTERS, (byte) 0);
-        isDense = false;
+        Memory.fill(unionRegistersAddress, HyperLogLogSketch.REGISTERS, (byte) 0);
+        isUnionDense = false;
     }
 
     /// Adds the elements of a key to the union; a missing key has none.
     ///
-    /// @param isStored whether [#merge(Slice)] will store the union
-    public void gather(Slice key, boolean isStored) {
-        long record = required(isStored ? access.readToStore(key, Type.STRING) : access.read(key, Type.STRING));
+    /// @param isStored whether [#mergeUnionInto(Slice)] will store the union
+    public void addToUnion(Slice key, boolean isStored) {
+        long record = requireSketchIfPresent(
+                isStored ? access.readSourceForWrite(key, Type.STRING) : access.read(key, Type.STRING));
         if (record != 0) {
             long address = KeyRecord.valueAddress(record);
-            isDense |= HyperLogLogSketch.isDense(address);
-            HyperLogLogSketch.mergeInto(address, KeyRecord.valueLength(record), registers);
+            isUnionDense |= HyperLogLogSketch.isDense(address);
+            HyperLogLogSketch.mergeInto(address, KeyRecord.valueLength(record), unionRegistersAddress);
         }
     }
 
@@ -165,42 +166,42 @@ public final class HyperLogLogs {
     private int[] histogramOfUnion() {
         Arrays.fill(histogram, 0);
         for (int i = 0; i < HyperLogLogSketch.REGISTERS; i++) {
-            histogram[Memory.getByte(registers + i)]++;
+            histogram[Memory.getByte(unionRegistersAddress + i)]++;
         }
         return histogram;
     }
 
-    /// Like [#stepsToRaise(long)], for [#merge(Slice)].
+    /// Like [#stepsToRaiseRegisters(long)], for [#mergeUnionInto(Slice)].
     public long stepsToMerge() {
-        return isDense ? 0 : stepsToRaise(HyperLogLogSketch.REGISTERS - histogramOfUnion()[0]);
+        return isUnionDense ? 0 : stepsToRaiseRegisters(HyperLogLogSketch.REGISTERS - histogramOfUnion()[0]);
     }
 
     /// Merges the union into the open key, and stores it. If the key exists, it must have been added to the union. The
     /// result is dense if any key of the union is dense.
-    public void merge(Slice key) {
-        if (isDense) {
+    public void mergeUnionInto(Slice key) {
+        if (isUnionDense) {
             sketch.toDense();
         }
         for (int i = 0; i < HyperLogLogSketch.REGISTERS; i++) {
-            int run = Memory.getByte(registers + i);
+            int run = Memory.getByte(unionRegistersAddress + i);
             if (run > 0) {
-                sketch.raise(i, run);
+                sketch.raiseRegister(i, run);
             }
         }
-        sketch.invalidate();
+        sketch.invalidateCardinality();
         store(key);
     }
 
     // The following methods are for debugging. The key must exist.
 
     public boolean isDense(Slice key) {
-        return HyperLogLogSketch.isDense(KeyRecord.valueAddress(read(key)));
+        return HyperLogLogSketch.isDense(KeyRecord.valueAddress(readSketchRecord(key)));
     }
 
     /// The codes of a sparse sketch as text.
-    public String decode(Slice key) {
-        long record = read(key);
-        return HyperLogLogSketch.decode(KeyRecord.valueAddress(record), KeyRecord.valueLength(record));
+    public String describeSparseCodes(Slice key) {
+        long record = readSketchRecord(key);
+        return HyperLogLogSketch.describeSparseCodes(KeyRecord.valueAddress(record), KeyRecord.valueLength(record));
     }
 
     /// Converts a sparse sketch to a dense one; returns whether it was sparse.
@@ -214,9 +215,9 @@ public final class HyperLogLogs {
     }
 
     /// A register of a dense sketch.
-    public int register(Slice key, int index) {
+    public int denseRegister(Slice key, int index) {
         return HyperLogLogSketch.denseRegister(
-                KeyRecord.valueAddress(read(key)) + HyperLogLogSketch.HEADER_BYTES, index);
+                KeyRecord.valueAddress(readSketchRecord(key)) + HyperLogLogSketch.HEADER_BYTES, index);
     }
 
     /// Tests the algorithms with temporary sketches.
@@ -226,15 +227,15 @@ public final class HyperLogLogs {
         return new HyperLogLogSelfTest().run();
     }
 
-    private int bytesMax() {
+    private int sparseBytesMax() {
         return (int) Math.min(access.encodings().hllSparseBytesMax(), Integer.MAX_VALUE);
     }
 
-    private long read(Slice key) {
-        return required(access.read(key, Type.STRING));
+    private long readSketchRecord(Slice key) {
+        return requireSketchIfPresent(access.read(key, Type.STRING));
     }
 
-    private static long required(long record) {
+    private static long requireSketchIfPresent(long record) {
         if (record != 0) {
             requireSketch(record);
         }
@@ -243,7 +244,7 @@ public final class HyperLogLogs {
 
     private static void requireSketch(long record) {
         if (!HyperLogLogSketch.isSketch(KeyRecord.valueAddress(record), KeyRecord.valueLength(record))) {
-            throw InvalidHyperLogLogException.NONE;
+            throw InvalidHyperLogLogException.NOT_A_HYPERLOGLOG;
         }
     }
 }

@@ -40,7 +40,7 @@ final class Intset {
     }
 
     /// Size of the block after adding a number that it does not contain.
-    static long bytesWith(long intset, long number) {
+    static long bytesAfterAdding(long intset, long number) {
         return bytes(Math.max(width(intset), widthOf(number)), count(intset) + 1);
     }
 
@@ -83,11 +83,11 @@ final class Intset {
     }
 
     static boolean has(long intset, long number) {
-        return find(intset, number) >= 0;
+        return binarySearch(intset, number) >= 0;
     }
 
     /// The index of the number; if it is missing, −1 minus the index at which to insert it.
-    static int find(long intset, long number) {
+    static int binarySearch(long intset, long number) {
         int low = 0;
         int high = count(intset) - 1;
         while (low <= high) {
@@ -105,12 +105,13 @@ final class Intset {
         return -1 - low;
     }
 
-    /// Adds a number that is not in the set. The block must be at least [#bytesWith(long, long)] bytes long.
+    /// Adds a number that is not in the set. The block must be at least [#bytesAfterAdding(long, long)] bytes
+    /// long.
     static void add(long intset, long number) {
         int before = width(intset);
         int width = Math.max(before, widthOf(number));
         int count = count(intset);
-        int place = -1 - find(intset, number);
+        int place = -1 - binarySearch(intset, number);
         if (width == before) {
             long address = intset + HEADER_BYTES + (long) width * place;
             Memory.move(address, address + width, (long) width * (count - place));

@@ -9,7 +9,7 @@ import io.redpoll.platform.bytes.Slice;
 /// of all threads, implement `KeyspaceObserver` instead.
 public interface KeyChangeListener {
     /// Ignores all changes.
-    KeyChangeListener IGNORED = new KeyChangeListener() {
+    KeyChangeListener NO_OP = new KeyChangeListener() {
         @Override
         public void changed(int database, Slice key, Event event) {}
 
@@ -23,17 +23,18 @@ public interface KeyChangeListener {
         public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {}
     };
 
-    /// Called when a command has created, changed or deleted a key, but only while [Access#watching(boolean)] is on.
+    /// Called when a command has created, changed or deleted a key, but only while
+    /// [Access#setReportsChanges(boolean)] is on.
     void changed(int database, Slice key, Event event);
 
     /// Called for an additional event of a change that was already reported: SET with an expiry time reports
     /// `expire` after `set`, and SREM of the last member reports `del` after `srem`. Only while
-    /// [Access#watching(boolean)] is on.
+    /// [Access#setReportsChanges(boolean)] is on.
     void onEvent(int database, Slice key, Event event);
 
     /// Called before the store removes an expired or evicted key; the key still exists. If a command found the key,
     /// this call comes before the command's own change, so that the journal gets a DEL first.
-    void removed(int database, Slice key, Removal why);
+    void removed(int database, Slice key, Removal reason);
 
     /// Called after a read has cached its result in a string, at an offset in bytes.
     default void cached(int database, Slice key, int offset, Slice bytes) {}
@@ -71,8 +72,8 @@ public interface KeyChangeListener {
 
     /// Like [#removed(int, Slice, Removal)], but for expired fields of a hash.
     ///
-    /// @param all whether these are the last fields, so that the key is removed, too
-    void fieldsExpired(int database, Slice key, FieldNames fields, boolean all);
+    /// @param removesKey whether these are the last fields, so that the key is removed, too
+    void fieldsExpired(int database, Slice key, FieldNames fields, boolean removesKey);
 
     /// Called when background expiry is done with a slot, before it releases the lock. The slot may be read now,
     /// through another [Access].

@@ -21,14 +21,14 @@ final class KeyRecord {
     static final int KEY_LENGTH_SHORT_MAX = 65535;
     static final int VALUE_LENGTH_SHORT_MAX = 255;
 
-    static final long EXPIRES = 1 << 8;
-    static final long LONG = 1 << 9;
-    static final long SPARE = 1 << 10;
+    static final long HAS_EXPIRY = 1 << 8;
+    static final long HAS_LONG_LENGTHS = 1 << 9;
+    static final long HAS_SPARE_CAPACITY = 1 << 10;
 
-    private static final long OPTIONS = EXPIRES | LONG | SPARE;
+    private static final long OPTIONS_MASK = HAS_EXPIRY | HAS_LONG_LENGTHS | HAS_SPARE_CAPACITY;
 
     /// The current snapshot has this record already, or does not need it because the record is newer.
-    private static final long HANDED_OVER = 1 << 11;
+    private static final long IS_IN_SNAPSHOT = 1 << 11;
     private static final int HEADER_BYTES = 8;
     private static final int USAGE_MARK_SHIFT = 40;
     static final int USAGE_MARK_MASK = 0xff_ffff;
@@ -63,7 +63,7 @@ final class KeyRecord {
     }
 
     static boolean expires(long record) {
-        return (header(record) & EXPIRES) != 0;
+        return (header(record) & HAS_EXPIRY) != 0;
     }
 
     /// [ExpiryTime#NONE] if the key does not expire.
@@ -76,13 +76,13 @@ final class KeyRecord {
         Memory.putLong(record + HEADER_BYTES, atMs);
     }
 
-    static boolean isHandedOver(long record) {
-        return (header(record) & HANDED_OVER) != 0;
+    static boolean isInSnapshot(long record) {
+        return (header(record) & IS_IN_SNAPSHOT) != 0;
     }
 
-    static void setHandedOver(long record, boolean isHandedOver) {
+    static void setInSnapshot(long record, boolean isInSnapshot) {
         long header = header(record);
-        Memory.putLong(record, isHandedOver ? header | HANDED_OVER : header & ~HANDED_OVER);
+        Memory.putLong(record, isInSnapshot ? header | IS_IN_SNAPSHOT : header & ~IS_IN_SNAPSHOT);
     }
 
     static boolean isExpired(long record, long nowMs) {
@@ -94,12 +94,16 @@ final class KeyRecord {
     }
 
     private static int keyLength(long record, long header) {
-        return (header & LONG) != 0 ? Memory.getInt(lengths(record, header)) : (int) (header >>> 16) & 0xffff;
+        return (header & HAS_LONG_LENGTHS) != 0
+                ? Memory.getInt(lengthsAddress(record, header))
+                : (int) (header >>> 16) & 0xffff;
     }
 
     static int valueLength(long record) {
         long header = header(record);
-        return (header & LONG) != 0 ? Memory.getInt(lengths(record, header) + 4) : (int) (header >>> 32) & 0xff;
+        return (header & HAS_LONG_LENGTHS) != 0
+                ? Memory.getInt(lengthsAddress(record, header) + 4)
+                : (int) (header >>> 32) & 0xff;
     }
 
     static long keyAddress(long record) {
@@ -124,10 +128,10 @@ final class KeyRecord {
     }
 
     /// The allocated size of the record in bytes.
-    static long bytes(long record) {
+    static long allocatedBytes(long record) {
         long header = header(record);
-        if ((header & SPARE) != 0) {
-            return Memory.getLong(lengths(record, header) + 8);
+        if ((header & HAS_SPARE_CAPACITY) != 0) {
+            return Memory.getLong(lengthsAddress(record, header) + 8);
         }
         return keyOffset(header) + (long) keyLength(record) + valueLength(record);
     }
@@ -144,24 +148,26 @@ final class KeyRecord {
     }
 
     /// The size in bytes that a record with these properties needs.
-    static long bytes(long options, int keyLength, long valueLength) {
+    static long neededBytes(long options, int keyLength, long valueLength) {
         return keyOffset(options) + keyLength + valueLength;
     }
 
     /// The options that a record needs for these lengths.
-    static long options(int keyLength, long valueLength, boolean expires, boolean spare) {
-        boolean isLong = spare || keyLength > KEY_LENGTH_SHORT_MAX || valueLength > VALUE_LENGTH_SHORT_MAX;
-        return (expires ? EXPIRES : 0) | (isLong ? LONG : 0) | (spare ? SPARE : 0);
+    static long optionsFor(int keyLength, long valueLength, boolean expires, boolean hasSpareCapacity) {
+        boolean isLong = hasSpareCapacity || keyLength > KEY_LENGTH_SHORT_MAX || valueLength > VALUE_LENGTH_SHORT_MAX;
+        return (expires ? HAS_EXPIRY : 0)
+                | (isLong ? HAS_LONG_LENGTHS : 0)
+                | (hasSpareCapacity ? HAS_SPARE_CAPACITY : 0);
     }
 
     static long options(long record) {
-        return header(record) & OPTIONS;
+        return header(record) & OPTIONS_MASK;
     }
 
     /// Writes everything except the key and the value, whose addresses are then [#keyAddress(long)] and
     /// [#valueAddress(long)].
     ///
-    /// @param kind the result of [Encoding#kind(int, int)]; for a string, [Type#STRING] or [Strings#EDITED]
+    /// @param kind the result of [Encoding#kind(int, int)]; for a string, [Type#STRING] or [Strings#EDITED_KIND]
     static void write(
             long record,
             int kind,
@@ -171,7 +177,7 @@ final class KeyRecord {
             long expiresAtMs,
             long capacity,
             int usageMark) {
-        boolean isLong = (options & LONG) != 0;
+        boolean isLong = (options & HAS_LONG_LENGTHS) != 0;
         long at = record + HEADER_BYTES;
         Memory.putLong(
                 record,
@@ -180,14 +186,14 @@ final class KeyRecord {
                         | ((keyLength & 0xffffL) << 16)
                         | (isLong ? 0 : ((long) valueLength << 32))
                         | ((long) (usageMark & USAGE_MARK_MASK) << USAGE_MARK_SHIFT));
-        if ((options & EXPIRES) != 0) {
+        if ((options & HAS_EXPIRY) != 0) {
             Memory.putLong(at, expiresAtMs);
             at += 8;
         }
         if (isLong) {
             Memory.putInt(at, keyLength);
             Memory.putInt(at + 4, valueLength);
-            if ((options & SPARE) != 0) {
+            if ((options & HAS_SPARE_CAPACITY) != 0) {
                 Memory.putLong(at + 8, capacity);
             }
         }
@@ -196,8 +202,8 @@ final class KeyRecord {
     /// Changes the length of the value. The options for the new length must be the same, and the block must have room.
     static void setValueLength(long record, int length) {
         long header = header(record);
-        if ((header & LONG) != 0) {
-            Memory.putInt(lengths(record, header) + 4, length);
+        if ((header & HAS_LONG_LENGTHS) != 0) {
+            Memory.putInt(lengthsAddress(record, header) + 4, length);
         } else {
             Memory.putByte(record + 4, (byte) length);
         }
@@ -234,10 +240,10 @@ final class KeyRecord {
     }
 
     private static int keyOffset(long header) {
-        return HEADER_BYTES + (Long.bitCount(header & OPTIONS) << 3);
+        return HEADER_BYTES + (Long.bitCount(header & OPTIONS_MASK) << 3);
     }
 
-    private static long lengths(long record, long header) {
-        return record + HEADER_BYTES + ((header & EXPIRES) != 0 ? 8 : 0);
+    private static long lengthsAddress(long record, long header) {
+        return record + HEADER_BYTES + ((header & HAS_EXPIRY) != 0 ? 8 : 0);
     }
 }

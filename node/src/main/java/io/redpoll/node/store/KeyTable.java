@@ -28,10 +28,10 @@ final class KeyTable {
     private Database database;
 
     // The result of the last search.
-    private int slot;
-    private long segment;
-    private long cell;
-    private long found;
+    private int foundSlot;
+    private long foundSegment;
+    private long foundCellAddress;
+    private long foundRecord;
 
     /// Passes records to a snapshot; created when it is first needed.
     private @Nullable RecordExporter exporter;
@@ -47,43 +47,43 @@ final class KeyTable {
     }
 
     /// Sets the initial capacity of new slot tables, in keys.
-    void expect(int keys) {
-        segments.expect(keys);
+    void setInitialCapacity(int keys) {
+        segments.setInitialCapacity(keys);
     }
 
     Database database() {
         return database;
     }
 
-    void select(Database database) {
+    void selectDatabase(Database database) {
         this.database = database;
     }
 
     /// The key's record, or 0.
     long find(Slice key) {
-        slot = key.slot();
+        foundSlot = key.slot();
         long hash = key.hash();
-        long word = segmentAt(slot, hash);
-        segment = word;
-        found = 0;
+        long word = segmentAt(foundSlot, hash);
+        foundSegment = word;
+        foundRecord = 0;
         if (word == 0) {
             return 0;
         }
-        int buckets = Segment.buckets(word);
-        long tag = Segment.tag(word, hash);
+        int buckets = Segment.bucketCount(word);
+        long tag = Segment.tagOfHash(word, hash);
         long first = Segment.bucketAddress(word, 0);
         long end = first + Segment.bucketBytes(buckets);
-        long bucket = first + (long) Segment.home(tag, buckets) * Segment.BUCKET_BYTES;
+        long bucket = first + (long) Segment.homeBucket(tag, buckets) * Segment.BUCKET_BYTES;
         long keyAddress = key.address();
         int keyLength = key.length();
         for (int left = buckets; left > 0; left--) {
             for (int i = 0; i < Segment.BUCKET_BYTES; i += 8) {
                 long entry = Memory.getLong(bucket + i);
-                if (Segment.tagOf(entry) == tag) {
+                if (Segment.tagOfEntry(entry) == tag) {
                     long record = Segment.record(entry);
                     if (record != 0 && KeyRecord.hasKey(record, keyAddress, keyLength)) {
-                        cell = bucket + i;
-                        found = record;
+                        foundCellAddress = bucket + i;
+                        foundRecord = record;
                         return record;
                     }
                 }
@@ -99,19 +99,19 @@ final class KeyTable {
         return 0;
     }
 
-    /// Like [#find(Slice)], for a record whose entry is known to be in the segment at `word`.
-    void locate(int slot, long word, long wanted) {
-        this.slot = slot;
-        this.segment = word;
-        int buckets = Segment.buckets(word);
-        int bucket = Segment.home(Segment.tagOf(wanted), buckets);
-        long record = Segment.record(wanted);
-        found = record;
+    /// Like [#find(Slice)], for a record whose entry is known to be in the segment at `segmentWord`.
+    void locateEntry(int slot, long segmentWord, long wantedEntry) {
+        this.foundSlot = slot;
+        this.foundSegment = segmentWord;
+        int buckets = Segment.bucketCount(segmentWord);
+        int bucket = Segment.homeBucket(Segment.tagOfEntry(wantedEntry), buckets);
+        long record = Segment.record(wantedEntry);
+        foundRecord = record;
         for (int left = buckets; left > 0; left--) {
-            long address = Segment.bucketAddress(word, bucket);
+            long address = Segment.bucketAddress(segmentWord, bucket);
             for (int i = 0; i < Segment.BUCKET_BYTES; i += 8) {
                 if (Segment.record(Memory.getLong(address + i)) == record) {
-                    cell = address + i;
+                    foundCellAddress = address + i;
                     return;
                 }
             }
@@ -122,43 +122,43 @@ final class KeyTable {
 
     /// The segment that contains a hash position; 0 if the slot is empty.
     long segmentAt(int slot, long position) {
-        return SegmentedHashTable.at(database.words.get(slot), position);
+        return SegmentedHashTable.segmentAt(database.tableRoots.get(slot), position);
     }
 
     boolean isSnapshotRunning() {
         return databases.snapshot() != null;
     }
 
-    /// An estimate of the work of [#beforeChange()]; 0 if no snapshot needs the found record.
-    long snapshotSteps() {
-        return snapshotSteps(segment, found);
+    /// An estimate of the work of [#snapshotBeforeChange()]; 0 if no snapshot needs the found record.
+    long snapshotCopySteps() {
+        return snapshotCopySteps(foundSegment, foundRecord);
     }
 
-    /// Like [#snapshotSteps()], for any record of a segment.
-    long snapshotSteps(long word, long record) {
+    /// Like [#snapshotCopySteps()], for any record of a segment.
+    long snapshotCopySteps(long segmentWord, long record) {
         var snapshot = databases.snapshot();
-        return snapshot == null || snapshot.has(word, record) ? 0 : ValueWork.copySteps(record);
+        return snapshot == null || snapshot.isRecordSaved(segmentWord, record) ? 0 : ValueWork.copySteps(record);
     }
 
     /// Passes the found record to the snapshot in progress, unless the snapshot already has it. Call it before anything
     /// in the record changes.
-    void beforeChange() {
+    void snapshotBeforeChange() {
         var snapshot = databases.snapshot();
-        if (snapshot != null && found != 0) {
+        if (snapshot != null && foundRecord != 0) {
             if (exporter == null) {
                 exporter = new RecordExporter();
             }
-            snapshot.handOver(database.number, segment, found, exporter);
+            snapshot.saveRecord(database.number, foundSegment, foundRecord, exporter);
         }
     }
 
     /// Marks a record in the found segment so that it is not part of a snapshot: it is new, or its old state was
     /// already saved.
     private void excludeFromSnapshot(long record) {
-        found = record;
+        foundRecord = record;
         var snapshot = databases.snapshot();
         if (snapshot != null) {
-            snapshot.skip(segment, record);
+            snapshot.skipRecord(foundSegment, record);
         }
     }
 
@@ -169,41 +169,43 @@ final class KeyTable {
         int valueLength = KeyRecord.checkedLength(newLength);
         int keyLength = key.length();
         boolean expires = expiresAtMs != ExpiryTime.NONE;
-        long options = KeyRecord.options(keyLength, valueLength, expires, false);
-        long record = cache.allocate(KeyRecord.bytes(options, keyLength, valueLength));
+        long options = KeyRecord.optionsFor(keyLength, valueLength, expires, false);
+        long record = cache.allocate(KeyRecord.neededBytes(options, keyLength, valueLength));
         KeyRecord.write(record, kind, options, keyLength, valueLength, expiresAtMs, 0, access.usageMark());
         Memory.copy(key.address(), KeyRecord.keyAddress(record), keyLength);
 
-        segment = segments.segmentWithRoom(database.words.get(slot), key.hash(), databases.version());
-        database.words.set(slot, segments.root());
-        Segment.insert(segment, Segment.tag(segment, key.hash()), record);
-        Segment.setCount(segment, Segment.count(segment) + 1);
+        foundSegment =
+                segments.segmentWithRoom(database.tableRoots.get(foundSlot), key.hash(), databases.snapshotVersion());
+        database.tableRoots.set(foundSlot, segments.root());
+        Segment.insert(foundSegment, Segment.tagOfHash(foundSegment, key.hash()), record);
+        Segment.setCount(foundSegment, Segment.count(foundSegment) + 1);
         excludeFromSnapshot(record);
-        database.counts.add(slot, 1);
-        countTimed(0, Encoding.of(kind));
+        database.keyCounts.add(foundSlot, 1);
+        updateFieldExpiryHashCount(0, Encoding.of(kind));
         if (expires) {
-            database.volatiles.add(slot, 1);
-            expectKeyExpiry(expiresAtMs);
+            database.volatileKeyCounts.add(foundSlot, 1);
+            noteKeyExpiry(expiresAtMs);
         }
-        access.created(key);
+        access.reportNewKey(key);
         return record;
     }
 
     /// Changes the type, length and expiry time of the found record. The caller must write the value's bytes.
     long replace(long record, Slice key, int kind, long newLength, long expiresAtMs) {
         int valueLength = KeyRecord.checkedLength(newLength);
-        beforeChange();
+        snapshotBeforeChange();
         reclaimer.freeValue(cache, record);
         int usageMark = KeyRecord.usageMark(record);
         int keyLength = key.length();
         boolean expires = expiresAtMs != ExpiryTime.NONE;
-        countExpiry(KeyRecord.expires(record), expires);
-        countTimed(KeyRecord.encoding(record), Encoding.of(kind));
+        updateVolatileCount(KeyRecord.expires(record), expires);
+        updateFieldExpiryHashCount(KeyRecord.encoding(record), Encoding.of(kind));
         long before = KeyRecord.options(record);
-        long options = KeyRecord.options(keyLength, valueLength, expires, false);
-        long bytes = KeyRecord.bytes(options, keyLength, valueLength);
+        long options = KeyRecord.optionsFor(keyLength, valueLength, expires, false);
+        long bytes = KeyRecord.neededBytes(options, keyLength, valueLength);
         long written = record;
-        if ((before & KeyRecord.SPARE) != 0 || SizeClass.of(bytes) != SizeClass.of(KeyRecord.bytes(record))) {
+        if ((before & KeyRecord.HAS_SPARE_CAPACITY) != 0
+                || SizeClass.of(bytes) != SizeClass.of(KeyRecord.allocatedBytes(record))) {
             written = cache.allocate(bytes);
             replaceBlock(record, written);
         }
@@ -213,7 +215,7 @@ final class KeyTable {
             Memory.copy(key.address(), KeyRecord.keyAddress(written), keyLength);
         }
         if (expires) {
-            expectKeyExpiry(expiresAtMs);
+            noteKeyExpiry(expiresAtMs);
         }
         return written;
     }
@@ -227,25 +229,25 @@ final class KeyTable {
         int valueLength = KeyRecord.checkedLength(newLength);
         int keyLength = KeyRecord.keyLength(record);
         long before = KeyRecord.options(record);
-        boolean hasSpare = (before & KeyRecord.SPARE) != 0;
+        boolean hasSpare = (before & KeyRecord.HAS_SPARE_CAPACITY) != 0;
         boolean expires = KeyRecord.expires(record);
-        long options = KeyRecord.options(keyLength, valueLength, expires, hasSpare);
-        long bytes = KeyRecord.bytes(options, keyLength, valueLength);
+        long options = KeyRecord.optionsFor(keyLength, valueLength, expires, hasSpare);
+        long bytes = KeyRecord.neededBytes(options, keyLength, valueLength);
         boolean fits = hasSpare
-                ? bytes <= KeyRecord.bytes(record) && bytes > KeyRecord.bytes(record) / 2
-                : options == before && SizeClass.of(bytes) == SizeClass.of(KeyRecord.bytes(record));
+                ? bytes <= KeyRecord.allocatedBytes(record) && bytes > KeyRecord.allocatedBytes(record) / 2
+                : options == before && SizeClass.of(bytes) == SizeClass.of(KeyRecord.allocatedBytes(record));
         if (!fits || (hasSpare && isCopiedWithoutSpare(record, valueLength))) {
-            access.copying(record);
+            access.beforeCopy(record);
         }
-        beforeChange();
+        snapshotBeforeChange();
         if (fits) {
             KeyRecord.setValueLength(record, valueLength);
             return record;
         }
         boolean grows = growing && valueLength > KeyRecord.VALUE_LENGTH_SHORT_MAX;
         boolean spare = grows || keyLength > COPIED_KEY_BYTES_MAX;
-        options = KeyRecord.options(keyLength, valueLength, expires, spare);
-        bytes = KeyRecord.bytes(options, keyLength, valueLength);
+        options = KeyRecord.optionsFor(keyLength, valueLength, expires, spare);
+        bytes = KeyRecord.neededBytes(options, keyLength, valueLength);
         if (grows) {
             // The capacity depends only on the length, so that a replay never gets more than its master had.
             long step = Long.highestOneBit(bytes) >>> 1;
@@ -276,42 +278,42 @@ final class KeyTable {
     /// does not, and this node must not accept more than they can repeat.
     private static boolean isCopiedWithoutSpare(long record, int newLength) {
         int keyLength = KeyRecord.keyLength(record);
-        long options = KeyRecord.options(record) & ~KeyRecord.SPARE;
-        return SizeClass.of(KeyRecord.bytes(options, keyLength, newLength))
-                != SizeClass.of(KeyRecord.bytes(options, keyLength, KeyRecord.valueLength(record)));
+        long options = KeyRecord.options(record) & ~KeyRecord.HAS_SPARE_CAPACITY;
+        return SizeClass.of(KeyRecord.neededBytes(options, keyLength, newLength))
+                != SizeClass.of(KeyRecord.neededBytes(options, keyLength, KeyRecord.valueLength(record)));
     }
 
     /// Changes the encoding and the length of the found record's value. The existing bytes are kept as far as they fit;
     /// the caller must write the rest.
-    long convert(long record, int kind, int valueLength) {
+    long convertEncoding(long record, int kind, int valueLength) {
         long written = resize(record, valueLength, false);
-        countTimed(KeyRecord.encoding(written), Encoding.of(kind));
+        updateFieldExpiryHashCount(KeyRecord.encoding(written), Encoding.of(kind));
         KeyRecord.setKind(written, kind);
         return written;
     }
 
     /// If the found record is a hash with expiring fields, updates the lower bounds for their expiry times.
-    void expectFields(long record) {
+    void noteFieldExpiry(long record) {
         if (KeyRecord.encoding(record) == Encoding.TIMED_TABLE) {
-            expectExpiry(FieldTimes.earliest(KeyRecord.valueAddress(record)));
+            lowerEarliestExpiry(FieldTimes.earliest(KeyRecord.valueAddress(record)));
         }
     }
 
     /// Changes or removes the expiry time of the found record.
-    void expire(long record, long expiresAtMs) {
+    void setExpiry(long record, long expiresAtMs) {
         boolean expires = expiresAtMs != ExpiryTime.NONE;
         if (KeyRecord.expires(record) != expires) {
-            access.copying(record);
+            access.beforeCopy(record);
         }
-        beforeChange();
-        countExpiry(KeyRecord.expires(record), expires);
+        snapshotBeforeChange();
+        updateVolatileCount(KeyRecord.expires(record), expires);
         if (KeyRecord.expires(record) && expires) {
             KeyRecord.setExpiresAt(record, expiresAtMs);
         } else if (KeyRecord.expires(record) || expires) {
             int keyLength = KeyRecord.keyLength(record);
             int valueLength = KeyRecord.valueLength(record);
-            long options = KeyRecord.options(keyLength, valueLength, expires, false);
-            long written = cache.allocate(KeyRecord.bytes(options, keyLength, valueLength));
+            long options = KeyRecord.optionsFor(keyLength, valueLength, expires, false);
+            long written = cache.allocate(KeyRecord.neededBytes(options, keyLength, valueLength));
             int kind = KeyRecord.kind(record);
             int usageMark = KeyRecord.usageMark(record);
             KeyRecord.write(written, kind, options, keyLength, valueLength, expiresAtMs, 0, usageMark);
@@ -320,70 +322,70 @@ final class KeyTable {
             replaceBlock(record, written);
         }
         if (expires) {
-            expectKeyExpiry(expiresAtMs);
+            noteKeyExpiry(expiresAtMs);
         }
     }
 
     /// Removes the found record and its value.
     void remove() {
-        beforeChange();
-        reclaimer.freeValue(cache, Segment.record(Memory.getLong(cell)));
-        removeMoved();
+        snapshotBeforeChange();
+        reclaimer.freeValue(cache, Segment.record(Memory.getLong(foundCellAddress)));
+        removeKeepingValue();
     }
 
     /// Removes the found record, but not the data that its value refers to, because that belongs to another record now.
-    /// [#beforeChange()] must have been called.
-    void removeMoved() {
-        long record = Segment.record(Memory.getLong(cell));
-        Segment.remove(segment, cell);
-        int count = Segment.count(segment) - 1;
-        Segment.setCount(segment, count);
-        database.counts.add(slot, -1);
-        countExpiry(KeyRecord.expires(record), false);
-        countTimed(KeyRecord.encoding(record), 0);
-        cache.free(record, KeyRecord.bytes(record));
-        if (database.counts.get(slot) == 0) {
-            SegmentedHashTable.free(cache, database.words.get(slot));
-            database.words.set(slot, 0);
-            database.earliest.set(slot, ExpiryTime.NEVER);
+    /// [#snapshotBeforeChange()] must have been called.
+    void removeKeepingValue() {
+        long record = Segment.record(Memory.getLong(foundCellAddress));
+        Segment.remove(foundSegment, foundCellAddress);
+        int count = Segment.count(foundSegment) - 1;
+        Segment.setCount(foundSegment, count);
+        database.keyCounts.add(foundSlot, -1);
+        updateVolatileCount(KeyRecord.expires(record), false);
+        updateFieldExpiryHashCount(KeyRecord.encoding(record), 0);
+        cache.free(record, KeyRecord.allocatedBytes(record));
+        if (database.keyCounts.get(foundSlot) == 0) {
+            SegmentedHashTable.free(cache, database.tableRoots.get(foundSlot));
+            database.tableRoots.set(foundSlot, 0);
+            database.earliest.set(foundSlot, ExpiryTime.NEVER);
         } else {
-            segment = segments.shrink(database.words.get(slot), segment);
-            database.words.set(slot, segments.root());
+            foundSegment = segments.shrinkIfSparse(database.tableRoots.get(foundSlot), foundSegment);
+            database.tableRoots.set(foundSlot, segments.root());
         }
     }
 
     /// Replaces the block of the found entry by another one, and frees the old block.
     private void replaceBlock(long record, long written) {
-        Segment.exchange(cell, written);
-        cache.free(record, KeyRecord.bytes(record));
+        Segment.setEntryRecord(foundCellAddress, written);
+        cache.free(record, KeyRecord.allocatedBytes(record));
     }
 
-    private void countExpiry(boolean before, boolean after) {
-        if (before != after) {
-            database.volatiles.add(slot, after ? 1 : -1);
+    private void updateVolatileCount(boolean hadExpiry, boolean hasExpiry) {
+        if (hadExpiry != hasExpiry) {
+            database.volatileKeyCounts.add(foundSlot, hasExpiry ? 1 : -1);
         }
     }
 
     /// Updates the slot's count of hashes with expiring fields when a record's [Encoding] changes from `before` to
     /// `after`.
-    private void countTimed(int before, int after) {
+    private void updateFieldExpiryHashCount(int before, int after) {
         if (before == Encoding.TIMED_TABLE || after == Encoding.TIMED_TABLE) {
-            database.timedHashes.add(
-                    slot, (after == Encoding.TIMED_TABLE ? 1 : 0) - (before == Encoding.TIMED_TABLE ? 1 : 0));
+            database.fieldExpiryHashCounts.add(
+                    foundSlot, (after == Encoding.TIMED_TABLE ? 1 : 0) - (before == Encoding.TIMED_TABLE ? 1 : 0));
         }
     }
 
-    private void expectKeyExpiry(long atMs) {
-        Segment.setMayHaveVolatileKeys(segment, true);
-        expectExpiry(atMs);
+    private void noteKeyExpiry(long atMs) {
+        Segment.setMayHaveVolatileKeys(foundSegment, true);
+        lowerEarliestExpiry(atMs);
     }
 
-    private void expectExpiry(long atMs) {
-        if (atMs < Segment.earliest(segment)) {
-            Segment.setEarliest(segment, atMs);
-            if (atMs < database.earliest.get(slot)) {
-                database.earliest.set(slot, atMs);
-                database.alarm.lowered(atMs);
+    private void lowerEarliestExpiry(long atMs) {
+        if (atMs < Segment.earliest(foundSegment)) {
+            Segment.setEarliestExpiryMs(foundSegment, atMs);
+            if (atMs < database.earliest.get(foundSlot)) {
+                database.earliest.set(foundSlot, atMs);
+                database.expiryAlarm.onEarliestExpiryLowered(atMs);
             }
         }
     }

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Operations on keys of any type. Expired keys count as missing.
 ///
-/// Methods that take keys or a slot need the slot locks; [#scan(long, int, Visitor)] and [#random(Visitor)] take
-/// them themselves.
+/// Methods that take keys or a slot need the slot locks; [#scan(long, int, Visitor)] and [#visitRandomKey(Visitor)]
+/// take them themselves.
 public final class Keys {
 
     private final RecordAccess access;
@@ -34,19 +34,19 @@ public final class Keys {
     /// Like [#exists(Slice)], but in any database. The current database of the access does not change.
     public boolean existsIn(int database, Slice key) {
         int currentDatabase = access.database();
-        access.select(database);
+        access.selectDatabase(database);
         boolean exists = peek(key) != 0;
-        access.select(currentDatabase);
+        access.selectDatabase(currentDatabase);
         return exists;
     }
 
     /// Deletes a key; returns whether it existed.
     public boolean delete(Slice key) {
-        if (access.claim(key) == 0) {
+        if (access.findForWrite(key) == 0) {
             return false;
         }
         table.remove();
-        access.changed(key, Event.DEL);
+        access.reportChange(key, Event.DEL);
         return true;
     }
 
@@ -67,35 +67,35 @@ public final class Keys {
     /// as a use.
     ///
     /// @param samples how many elements of a large value to measure; the others are assumed to have the same size
-    public long bytes(Slice key, long samples) {
+    public long memoryUsageBytes(Slice key, long samples) {
         long record = peek(key);
         return record == 0
                 ? -1
-                : SizeClass.roundUp(KeyRecord.bytes(record))
+                : SizeClass.roundUp(KeyRecord.allocatedBytes(record))
                         + Long.BYTES
                         + ExternalValues.bytes(KeyRecord.kind(record), KeyRecord.valueAddress(record), samples);
     }
 
     /// An estimate of the work for a command that reads the whole value: the number of elements of a large collection,
     /// or bytes / 128 of any other value; 0 if there is no key. Does not count as a use.
-    public long extent(Slice key) {
+    public long estimateReadWork(Slice key) {
         long record = peek(key);
-        return record == 0 ? 0 : ValueWork.extent(record);
+        return record == 0 ? 0 : ValueWork.readSteps(record);
     }
 
-    /// Whether a snapshot is in progress that may [need][#extentForSnapshot(Slice)] values before they change.
+    /// Whether a snapshot is in progress that may [need][#estimateSnapshotWork(Slice)] values before they change.
     public boolean isSnapshotRunning() {
         return table.isSnapshotRunning();
     }
 
     /// An estimate of the work if the next change must first copy the value to the snapshot in progress; otherwise
     /// 0. The value may have expired.
-    public long extentForSnapshot(Slice key) {
-        return table.find(key) == 0 ? 0 : table.snapshotSteps();
+    public long estimateSnapshotWork(Slice key) {
+        return table.find(key) == 0 ? 0 : table.snapshotCopySteps();
     }
 
     /// Passes a key with its value to a sink; does nothing if there is no key. Does not count as a use.
-    public void show(Slice key, SnapshotSink sink) {
+    public void exportKey(Slice key, SnapshotSink sink) {
         long record = peek(key);
         if (record != 0) {
             exporter.export(access.database(), record, sink);
@@ -106,16 +106,16 @@ public final class Keys {
     ///
     /// @return whether the key existed
     public boolean expireAt(Slice key, long atMs) {
-        long record = access.claim(key);
+        long record = access.findForWrite(key);
         if (record == 0) {
             return false;
         }
         if (atMs <= access.nowMs()) {
             table.remove();
-            access.changed(key, Event.DEL);
+            access.reportChange(key, Event.DEL);
         } else {
-            table.expire(record, atMs);
-            access.changed(key, Event.EXPIRE);
+            table.setExpiry(record, atMs);
+            access.reportChange(key, Event.EXPIRE);
         }
         return true;
     }
@@ -123,39 +123,39 @@ public final class Keys {
     /// Like [#expireAt(Slice, long)] for a time in the future, but without an event, because the command already
     /// reports one for the value.
     public void expireSilently(Slice key, long atMs) {
-        long record = access.claim(key);
+        long record = access.findForWrite(key);
         if (record != 0) {
-            table.expire(record, atMs);
+            table.setExpiry(record, atMs);
         }
     }
 
     /// Removes the value of a key without an event, because a new value with its own event follows.
-    public void makeRoom(Slice key) {
-        if (access.claim(key) != 0) {
+    public void deleteSilently(Slice key) {
+        if (access.findForWrite(key) != 0) {
             table.remove();
         }
     }
 
-    /// Like [#makeRoom(Slice)], but the key is reported as overwritten, and then not as new.
+    /// Like [#deleteSilently(Slice)], but the key is reported as overwritten, and then not as new.
     ///
     /// @param type the type of the value that follows
-    public void overwrite(Slice key, int type) {
-        long record = access.claim(key);
+    public void deleteForOverwrite(Slice key, int type) {
+        long record = access.findForWrite(key);
         if (record != 0) {
-            access.overwriting(key, record, type);
-            access.replacing();
+            access.reportOverwrite(key, record, type);
+            access.markNextKeyAsReplacement();
             table.remove();
         }
     }
 
     /// Removes the expiry time of a key; returns whether it had one.
     public boolean persist(Slice key) {
-        long record = access.claim(key);
+        long record = access.findForWrite(key);
         if (record == 0 || !KeyRecord.expires(record)) {
             return false;
         }
-        table.expire(record, Strings.NO_EXPIRY);
-        access.changed(key, Event.PERSIST);
+        table.setExpiry(record, Strings.NO_EXPIRY);
+        access.reportChange(key, Event.PERSIST);
         return true;
     }
 
@@ -164,18 +164,18 @@ public final class Keys {
     ///
     /// @return whether the key existed
     public boolean rename(Slice from, Slice to) {
-        long renamed = access.claim(from);
+        long renamed = access.findForWrite(from);
         if (renamed == 0) {
             return false;
         }
         if (from.sameAs(to)) {
             return true;
         }
-        access.copying(renamed);
+        access.beforeCopy(renamed);
         int type = KeyRecord.type(renamed);
-        long replaced = access.claim(to);
+        long replaced = access.findForWrite(to);
         if (replaced != 0) {
-            access.overwriting(to, replaced, type);
+            access.reportOverwrite(to, replaced, type);
             table.remove();
         }
         long source = table.find(from);
@@ -183,12 +183,12 @@ public final class Keys {
         long target =
                 table.create(to, KeyRecord.kind(source), KeyRecord.valueLength(source), KeyRecord.expiresAt(source));
         Memory.copy(KeyRecord.valueAddress(source), KeyRecord.valueAddress(target), KeyRecord.valueLength(source));
-        table.expectFields(target);
+        table.noteFieldExpiry(target);
         table.find(from);
-        table.beforeChange();
-        table.removeMoved();
-        access.changed(from, Event.RENAME_FROM);
-        access.changed(to, Event.RENAME_TO);
+        table.snapshotBeforeChange();
+        table.removeKeepingValue();
+        access.reportChange(from, Event.RENAME_FROM);
+        access.reportChange(to, Event.RENAME_TO);
         return true;
     }
 
@@ -197,18 +197,19 @@ public final class Keys {
     ///
     /// @return whether the key existed
     public boolean copy(Slice from, Slice to, int toDatabase) {
-        long source = access.claim(from);
+        long source = access.findForWrite(from);
         if (source == 0) {
             return false;
         }
         assert toDatabase != access.database() || !from.sameAs(to) : "a key is copied to itself";
-        access.copying(source);
+        access.beforeCopy(source);
         long expiresAt = KeyRecord.expiresAt(source);
         int currentDatabase = access.database();
-        access.select(toDatabase);
-        put(to, KeyRecord.kind(source), KeyRecord.valueAddress(source), KeyRecord.valueLength(source), expiresAt);
-        access.changed(to, Event.COPY_TO);
-        access.select(currentDatabase);
+        access.selectDatabase(toDatabase);
+        putDeepCopy(
+                to, KeyRecord.kind(source), KeyRecord.valueAddress(source), KeyRecord.valueLength(source), expiresAt);
+        access.reportChange(to, Event.COPY_TO);
+        access.selectDatabase(currentDatabase);
         return true;
     }
 
@@ -216,47 +217,47 @@ public final class Keys {
     ///
     /// @return whether the key existed here and not there
     public boolean move(Slice key, int toDatabase) {
-        if (access.claim(key) == 0) {
+        if (access.findForWrite(key) == 0) {
             return false;
         }
         int currentDatabase = access.database();
-        access.select(toDatabase);
-        boolean isFree = access.claim(key) == 0;
-        access.select(currentDatabase);
+        access.selectDatabase(toDatabase);
+        boolean isFree = access.findForWrite(key) == 0;
+        access.selectDatabase(currentDatabase);
         if (!isFree) {
             return false;
         }
         long source = table.find(key);
-        access.copying(source);
-        table.beforeChange();
-        access.select(toDatabase);
+        access.beforeCopy(source);
+        table.snapshotBeforeChange();
+        access.selectDatabase(toDatabase);
         table.find(key);
         int length = KeyRecord.valueLength(source);
         long target = table.create(key, KeyRecord.kind(source), length, KeyRecord.expiresAt(source));
         Memory.copy(KeyRecord.valueAddress(source), KeyRecord.valueAddress(target), length);
-        table.expectFields(target);
-        access.select(currentDatabase);
+        table.noteFieldExpiry(target);
+        access.selectDatabase(currentDatabase);
         table.find(key);
-        table.removeMoved();
-        access.changed(key, Event.MOVE_FROM);
-        access.select(toDatabase);
-        access.changed(key, Event.MOVE_TO);
-        access.select(currentDatabase);
+        table.removeKeepingValue();
+        access.reportChange(key, Event.MOVE_FROM);
+        access.selectDatabase(toDatabase);
+        access.reportChange(key, Event.MOVE_TO);
+        access.selectDatabase(currentDatabase);
         return true;
     }
 
     /// Copies a value's bytes, and all memory that they point to, to a key. Replaces any value there.
-    private void put(Slice key, int kind, long value, int length, long expiresAt) {
-        long replaced = access.claim(key);
+    private void putDeepCopy(Slice key, int kind, long value, int length, long expiresAt) {
+        long replaced = access.findForWrite(key);
         if (replaced != 0) {
-            access.overwriting(key, replaced, Encoding.type(kind));
+            access.reportOverwrite(key, replaced, Encoding.typeOfKind(kind));
             table.remove();
         }
         table.find(key);
         long target = table.create(key, kind, length, expiresAt);
         Memory.copy(value, KeyRecord.valueAddress(target), length);
         ExternalValues.copy(cache, kind, KeyRecord.valueAddress(target));
-        table.expectFields(target);
+        table.noteFieldExpiry(target);
     }
 
     /// Returns an iterator over the elements of a key's value. Null if the value is a string, if there is no key, or if
@@ -266,9 +267,9 @@ public final class Keys {
         if (record == 0 || KeyRecord.isString(record)) {
             return null;
         }
-        Hashes.expectHiddenFields(access, record);
+        Hashes.offloadIfManyExpiredFields(access, record);
         elements.open(KeyRecord.kind(record), KeyRecord.valueAddress(record), access.nowMs());
-        return elements.isTimed() && elements.count() == 0 ? null : elements;
+        return elements.hasFieldExpiry() && elements.count() == 0 ? null : elements;
     }
 
     /// How often the key is used, from 0 to 255 on a logarithmic scale; −1 if there is no key. Does not count as a use.
@@ -279,7 +280,7 @@ public final class Keys {
 
     /// The encoding of the value, with Redis's names for OBJECT ENCODING; null if there is no key. Does not count as a
     /// use.
-    public @Nullable String encoding(Slice key) {
+    public @Nullable String encodingName(Slice key) {
         long record = peek(key);
         if (record == 0) {
             return null;
@@ -290,17 +291,17 @@ public final class Keys {
     }
 
     /// Sets the idle time of a key, in seconds. Does nothing if there is no key, or with an LFU policy.
-    public void idle(Slice key, long seconds) {
+    public void setIdleSeconds(Slice key, long seconds) {
         long record = peek(key);
-        if (record != 0 && !access.countsUses()) {
+        if (record != 0 && !access.isLfuPolicy()) {
             KeyRecord.setUsageMark(record, (int) (access.usageMark() - seconds) & KeyRecord.USAGE_MARK_MASK);
         }
     }
 
     /// Sets the LFU counter of a key, from 0 to 255. Does nothing if there is no key, or without an LFU policy.
-    public void frequency(Slice key, int count) {
+    public void setFrequency(Slice key, int count) {
         long record = peek(key);
-        if (record != 0 && access.countsUses()) {
+        if (record != 0 && access.isLfuPolicy()) {
             KeyRecord.setUsageMark(record, Frequency.of(access.usageMark(), count));
         }
     }
@@ -322,19 +323,19 @@ public final class Keys {
     }
 
     /// Passes a random key to the visitor; all are about equally likely. Takes the lock itself, so the caller must hold
-    /// no lock or [all][Access#holdsAllLocks(boolean)].
+    /// no lock or [all][Access#setHoldsAllLocks(boolean)].
     ///
     /// @return whether there was a key
-    public boolean random(Visitor visitor) {
-        return scan.random(visitor);
+    public boolean visitRandomKey(Visitor visitor) {
+        return scan.visitRandomKey(visitor);
     }
 
     /// Passes about `count` keys to the visitor, possibly a few more, starting at `cursor`. Returns the next
     /// cursor; 0 means both the start and the end. A key that exists during the whole scan is returned exactly
     /// once. Takes the locks itself, one at a time, so the caller must hold no lock or
-    /// [all][Access#holdsAllLocks(boolean)].
+    /// [all][Access#setHoldsAllLocks(boolean)].
     public long scan(long cursor, int count, Visitor visitor) {
-        return scan.next(cursor, count, visitor);
+        return scan.scanBatch(cursor, count, visitor);
     }
 
     /// Like [#scan(long, int, Visitor)], from a position in a slot that the caller has locked. Ends before the first
@@ -356,18 +357,18 @@ public final class Keys {
     ///
     /// @param position 0 for the first call, then the result of the previous call
     /// @return the position for the next call; 0 if there are no more keys
-    public long show(int slot, long position, SnapshotSink sink) {
+    public long exportSlotBatch(int slot, long position, SnapshotSink sink) {
         return exporter.exportSegment(table.database(), slot, position, sink);
     }
 
     /// Number of keys in a slot, including expired ones that are not removed yet.
     public long countInSlot(int slot) {
-        return table.database().counts.get(slot);
+        return table.database().keyCounts.get(slot);
     }
 
     /// Passes at most `max` keys of a slot to the visitor; returns how many.
-    public int keysInSlot(int slot, int max, Visitor visitor) {
-        return scan.keysInSlot(slot, max, visitor);
+    public int visitKeysInSlot(int slot, int max, Visitor visitor) {
+        return scan.visitKeysInSlot(slot, max, visitor);
     }
 
     /// Like [RecordAccess#readWithoutTouch(Slice)], but without statistics and events.

@@ -22,7 +22,7 @@ public final class Keyspace {
     private static final long HEADROOM_BYTES_MIN = 64 << 20;
 
     /// Means every database, as an argument.
-    public static final int ALL = -1;
+    public static final int ALL_DATABASES = -1;
 
     private final KeyspaceConfig config;
     private final Slab slab;
@@ -39,8 +39,8 @@ public final class Keyspace {
     private final Reclaimer reclaimer;
 
     /// The number of changes without an [Access], and through those that have been closed.
-    private final LongAdder otherChanges = new LongAdder();
-    private final AtomicLong flushes = new AtomicLong();
+    private final LongAdder changesWithoutOpenAccess = new LongAdder();
+    private final AtomicLong flushAllCount = new AtomicLong();
 
     public Keyspace(KeyspaceConfig config, Slab slab, Clock clock) {
         this.config = config;
@@ -59,13 +59,13 @@ public final class Keyspace {
     }
 
     /// Creates an access for one thread, which must close it when it ends.
-    public Access access() {
+    public Access openAccess() {
         var access = new Access(this, databases, config, slab, clock);
         accesses.add(access);
         return access;
     }
 
-    public int databases() {
+    public int databaseCount() {
         return databases.count();
     }
 
@@ -78,7 +78,7 @@ public final class Keyspace {
 
     public long size(int database, int slot) {
         var content = databases.getIfPresent(database);
-        return content == null ? 0 : content.counts.get(slot);
+        return content == null ? 0 : content.keyCounts.get(slot);
     }
 
     /// Size of a database's tables in bytes, without the records of its keys. Approximate if other threads change them.
@@ -89,15 +89,15 @@ public final class Keyspace {
     }
 
     /// Number of keys in a database that expire.
-    public long volatileKeys(int database) {
+    public long volatileKeyCount(int database) {
         var content = databases.getIfPresent(database);
-        return content == null ? 0 : content.volatileKeys();
+        return content == null ? 0 : content.volatileKeyCount();
     }
 
     /// Number of hashes in a database with fields that expire.
-    public long timedHashes(int database) {
+    public long fieldExpiryHashCount(int database) {
         var content = databases.getIfPresent(database);
-        return content == null ? 0 : content.timedHashes();
+        return content == null ? 0 : content.fieldExpiryHashCount();
     }
 
     /// Memory that is used by keys and tables. Approximate, because threads report their changes only from time to
@@ -111,20 +111,22 @@ public final class Keyspace {
         return slab.reservedBytes();
     }
 
-    /// The idle time of a key in whole seconds, computed from its `mark` in a snapshot. Not valid with an LFU policy.
-    public int idleSeconds(int mark) {
-        return KeyRecord.secondsBetween(mark, KeyRecord.usageMarkAt(clock.nowMs()));
+    /// The idle time of a key in whole seconds, computed from its `usageMark` in a snapshot. Not valid with an LFU
+    /// policy.
+    public int idleSeconds(int usageMark) {
+        return KeyRecord.secondsBetween(usageMark, KeyRecord.usageMarkAt(clock.nowMs()));
     }
 
-    /// How often a key is used, from 0 to 255, computed from its `mark` in a snapshot. Valid only with an LFU policy.
-    public int frequency(int mark) {
-        return Frequency.count(mark, Frequency.initial(clock.nowMs()), config.lfuDecayMinutes());
+    /// How often a key is used, from 0 to 255, computed from its `usageMark` in a snapshot. Valid only with an LFU
+    /// policy.
+    public int frequency(int usageMark) {
+        return Frequency.decayedCount(usageMark, Frequency.initialMark(clock.nowMs()), config.lfuDecayMinutes());
     }
 
     /// Changes of all kinds since the start: about the number that Redis would count. It is a sum over counters that
     /// other threads may be changing; needs no lock.
     public long changes() {
-        long sum = otherChanges.sum();
+        long sum = changesWithoutOpenAccess.sum();
         for (var access : accesses) {
             sum += access.totalChanges();
         }
@@ -132,16 +134,16 @@ public final class Keyspace {
     }
 
     /// Number of values that are still to be freed in the background.
-    public long reclaiming() {
-        return reclaimer.pending();
+    public long lazyFreePendingCount() {
+        return reclaimer.pendingValueCount();
     }
 
-    /// Number of values that were freed in the background since the start, or since [#resetReclaimed()].
-    public long reclaimed() {
-        return reclaimer.done();
+    /// Number of values that were freed in the background since the start, or since [#resetLazyFreedCount()].
+    public long lazyFreedCount() {
+        return reclaimer.freedValueCount();
     }
 
-    public void resetReclaimed() {
+    public void resetLazyFreedCount() {
         reclaimer.resetStatistics();
     }
 
@@ -157,29 +159,29 @@ public final class Keyspace {
     public void deleteAll() {
         locks.lockAll();
         try {
-            flushLocked(ALL);
+            flushLocked(ALL_DATABASES);
             onLoad.run();
         } finally {
             locks.unlockAll();
         }
-        reclaimer.awaitEnd();
+        reclaimer.awaitQueuedWork();
     }
 
     /// Like [#deleteAll()], for a caller that holds all locks.
     public void deleteAllLocked() {
-        flushLocked(ALL);
+        flushLocked(ALL_DATABASES);
         onLoad.run();
-        reclaimer.awaitEnd();
+        reclaimer.awaitQueuedWork();
     }
 
     /// Sets what to call, under all locks, when the whole content has changed without a command: it was loaded,
-    /// [replaced][#swapWith] or [deleted][#deleteAll()].
+    /// [replaced][#replaceContentFrom] or [deleted][#deleteAll()].
     public void onLoad(Runnable listener) {
         onLoad = listener;
     }
 
     /// Called after files were loaded directly into this keyspace. The caller holds no slot lock.
-    public void loaded() {
+    public void notifyLoaded() {
         locks.lockAll();
         try {
             onLoad.run();
@@ -190,8 +192,8 @@ public final class Keyspace {
 
     /// Whether a write that needs memory must first call [#evict(Access)]. Fast; needs no lock.
     public boolean isOverLimit() {
-        long limit = evictionLimit.bytes();
-        return limit != EvictionLimit.NONE && usage.isAbove(limit, slab.usedBytes());
+        long limit = evictionLimit.limitBytes();
+        return limit != EvictionLimit.NO_LIMIT && usage.isAbove(limit, slab.usedBytes());
     }
 
     public LoadLimit loadLimit() {
@@ -204,7 +206,7 @@ public final class Keyspace {
 
     /// The memory use that a command, transaction or script must not exceed if it begins now. Keys are evicted only
     /// between them, so each may add `maxmemory` once more, unless the process has no room for that.
-    public long ceilingBytes() {
+    public long commandCeilingBytes() {
         long limit = config.maxmemoryBytes();
         long doubled = limit == 0 || limit > Long.MAX_VALUE / 2
                 ? Long.MAX_VALUE
@@ -212,8 +214,8 @@ public final class Keyspace {
         return Math.min(doubled, PROCESS_LIMIT.dataBytesMaxWithinCommand());
     }
 
-    /// Whether this many more bytes would exceed a [ceiling][#ceilingBytes()]. Needs no lock.
-    public boolean exceeds(long ceilingBytes, long moreBytes) {
+    /// Whether this many more bytes would exceed a [ceiling][#commandCeilingBytes()]. Needs no lock.
+    public boolean wouldExceedCeiling(long ceilingBytes, long moreBytes) {
         return ceilingBytes != Long.MAX_VALUE && usage.isAbove(ceilingBytes, slab.usedBytes() + moreBytes);
     }
 
@@ -234,54 +236,54 @@ public final class Keyspace {
     }
 
     /// Removes every expired key and field of a hash, and notifies the access's listener of each. It removes only about
-    /// a thousand fields of a slot, so some [may be left][#isBehind(Access)] afterwards. One thread, which holds no
-    /// slot lock, calls it every few milliseconds. Takes and releases slot locks one at a time. Changes the current
-    /// database of the access.
+    /// a thousand fields of a slot, so some [may be left][#isExpiryBehind(Access)] afterwards. One thread, which
+    /// holds no slot lock, calls it every few milliseconds. Takes and releases slot locks one at a time. Changes
+    /// the current database of the access.
     ///
     /// @return how many keys were removed
-    public long expireCycle(Access access, long nowMs) {
-        return expireCycle(access, nowMs, () -> true);
+    public long runExpireCycle(Access access, long nowMs) {
+        return runExpireCycle(access, nowMs, () -> true);
     }
 
     /// Sets the rule for the slots whose keys neither expire in the background nor are evicted. It is asked by any
     /// thread.
-    public void retain(IntPredicate slots) {
-        databases.retain(slots);
+    public void retainSlots(IntPredicate slots) {
+        databases.retainSlots(slots);
     }
 
-    /// Like [#expireCycle(Access, long)], but can be stopped.
+    /// Like [#runExpireCycle(Access, long)], but can be stopped.
     ///
     /// @param mayRemove checked under the lock of each slot; while false, nothing is removed
-    public long expireCycle(Access access, long nowMs, BooleanSupplier mayRemove) {
+    public long runExpireCycle(Access access, long nowMs, BooleanSupplier mayRemove) {
         return config.isImporting() ? 0 : access.expiry().sweep(nowMs, mayRemove);
     }
 
-    /// The time until which the caller of [#expireCycle(Access, long)] may sleep: nothing expires before the returned
-    /// time. If a key gets an earlier expiry time meanwhile, `wake` is run.
+    /// The time until which the caller of [#runExpireCycle(Access, long)] may sleep: nothing expires before the
+    /// returned time. If a key gets an earlier expiry time meanwhile, `wake` is run.
     ///
     /// @return milliseconds since 1970; a time in the distant past if the next cycle is due as usual
     public long nextExpiryMs(Runnable wake) {
         var expiryAlarm = databases.expiryAlarm();
-        expiryAlarm.onRing(wake);
+        expiryAlarm.setWakeTask(wake);
         expiryAlarm.arm();
         long earliest = ExpiryTime.NEVER;
-        for (int number = 0; number < databases(); number++) {
+        for (int number = 0; number < databaseCount(); number++) {
             var content = databases.getIfPresent(number);
             if (content != null) {
-                earliest = Math.min(earliest, content.earliest());
+                earliest = Math.min(earliest, content.earliestExpiryMs());
             }
         }
-        return expiryAlarm.sleepUntil(earliest) ? earliest : 0;
+        return expiryAlarm.trySetWakeTime(earliest) ? earliest : 0;
     }
 
-    /// Whether the access's last [#expireCycle(Access, long)] left keys or fields that were due. If so, the next
-    /// cycle should follow soon, after a pause in which other threads can get the slot's lock.
-    public boolean isBehind(Access access) {
+    /// Whether the access's last [#runExpireCycle(Access, long)] left keys or fields that were due. If so, the
+    /// next cycle should follow soon, after a pause in which other threads can get the slot's lock.
+    public boolean isExpiryBehind(Access access) {
         return access.expiry().isBehind();
     }
 
-    /// Empties one database, or [#ALL] of them, immediately; the memory is freed in the background. The caller holds no
-    /// slot lock.
+    /// Empties one database, or [#ALL_DATABASES] of them, immediately; the memory is freed in the background. The
+    /// caller holds no slot lock.
     ///
     /// @param whileLocked a task that runs while all slots are locked, to write to the journal
     /// @return how many keys were removed
@@ -297,44 +299,44 @@ public final class Keyspace {
 
     /// Like [#flush(int, Runnable)], for a caller that holds all locks.
     public long flushLocked(int database) {
-        if (database != ALL) {
+        if (database != ALL_DATABASES) {
             var content = databases.getIfPresent(database);
             var running = databases.snapshot();
             if (running != null && content != null) {
                 running.beforeFlush(content);
             }
-            return empty(database, bytesPerKey());
+            return emptyDatabase(database, bytesPerKey());
         }
-        long size = emptyAll();
+        long size = emptyAllDatabases();
         if (size > 0) {
-            flushes.incrementAndGet();
+            flushAllCount.incrementAndGet();
         }
         return size;
     }
 
-    private long emptyAll() {
+    private long emptyAllDatabases() {
         double bytesPerKey = bytesPerKey();
         long size = 0;
-        for (int each = 0; each < databases(); each++) {
+        for (int each = 0; each < databaseCount(); each++) {
             if (size(each) > 0) {
                 databases.cancelSnapshot();
             }
-            size += empty(each, bytesPerKey);
+            size += emptyDatabase(each, bytesPerKey);
         }
         return size;
     }
 
-    private long empty(int database, double bytesPerKey) {
+    private long emptyDatabase(int database, double bytesPerKey) {
         var content = databases.getIfPresent(database);
         if (content == null) {
             return 0;
         }
         long size = content.size();
-        var tables = content.detach(); // also without keys, because that frees the pages of its arrays
+        var tables = content.detachTables(); // also without keys, because that frees the pages of its arrays
         assert (tables.length > 0) == (size > 0) : "an empty slot has no table";
         if (size > 0) {
-            otherChanges.add(size);
-            reclaimer.reclaim(tables, size, (long) (size * bytesPerKey));
+            changesWithoutOpenAccess.add(size);
+            reclaimer.freeTablesInBackground(tables, size, (long) (size * bytesPerKey));
         }
         return size;
     }
@@ -342,32 +344,32 @@ public final class Keyspace {
     /// The average size of all keys.
     private double bytesPerKey() {
         long all = 0;
-        for (int number = 0; number < databases(); number++) {
+        for (int number = 0; number < databaseCount(); number++) {
             all += size(number);
         }
         return (double) Math.max(0, slab.usedBytes() - reclaimer.pendingBytes()) / Math.max(1, all);
     }
 
     /// How often all databases were emptied at once.
-    public long flushes() {
-        return flushes.get();
+    public long flushAllCount() {
+        return flushAllCount.get();
     }
 
     /// Swaps all keys of two databases. The caller holds all locks.
-    public void exchangeLocked(int one, int other) {
+    public void swapDatabasesLocked(int one, int other) {
         var first = databases.get(one);
         var second = databases.get(other);
         var running = databases.snapshot();
         if (running != null) {
-            running.beforeExchange(one, other);
+            running.beforeSwap(one, other);
         }
-        first.exchange(second);
+        first.swapContentWith(second);
         countChange();
     }
 
     /// Adds to [#changes()] for a change that concerns no single key. Safe for any thread.
     public void countChange() {
-        otherChanges.increment();
+        changesWithoutOpenAccess.increment();
     }
 
     /// Replaces all content by that of another keyspace with the same allocator. No other thread may use the other
@@ -375,33 +377,33 @@ public final class Keyspace {
     /// holds no slot lock.
     ///
     /// @param whileLocked a task that runs while all slots are locked
-    public void swapWith(Keyspace other, Runnable whileLocked) {
+    public void replaceContentFrom(Keyspace other, Runnable whileLocked) {
         locks.lockAll();
         try {
-            swapWithLocked(other);
+            replaceContentFromLocked(other);
             whileLocked.run();
         } finally {
             locks.unlockAll();
         }
     }
 
-    /// Like [#swapWith(Keyspace, Runnable)], for a caller that holds all locks of this one.
-    public void swapWithLocked(Keyspace other) {
+    /// Like [#replaceContentFrom(Keyspace, Runnable)], for a caller that holds all locks of this one.
+    public void replaceContentFromLocked(Keyspace other) {
         databases.cancelSnapshot();
-        emptyAll();
-        databases.takeAll(other.databases);
+        emptyAllDatabases();
+        databases.takeContentFrom(other.databases);
         onLoad.run();
     }
 
     /// Passes the whole content to a sink, for a caller that holds all locks.
     ///
-    /// @param between called periodically, so that the caller can process what the sink has received
-    public void showLocked(SnapshotSink sink, Runnable between) {
+    /// @param betweenBatches called periodically, so that the caller can process what the sink has received
+    public void exportAllLocked(SnapshotSink sink, Runnable betweenBatches) {
         var exporter = new RecordExporter();
-        for (int number = 0; number < databases(); number++) {
+        for (int number = 0; number < databaseCount(); number++) {
             var content = databases.getIfPresent(number);
             if (content != null) {
-                exporter.exportAll(content, sink, between);
+                exporter.exportAll(content, sink, betweenBatches);
             }
         }
     }
@@ -421,7 +423,7 @@ public final class Keyspace {
 
     /// Frees all content and returns when that is done. No thread may use the keyspace any more.
     public void close() {
-        flush(ALL, () -> {});
+        flush(ALL_DATABASES, () -> {});
         reclaimer.close();
         accesses.forEach(Access::close);
     }
@@ -436,22 +438,22 @@ public final class Keyspace {
         onReplicatedWrite.run();
     }
 
-    /// See [Databases#trimEmpty()].
+    /// See [Databases#freePagesOfEmpty()].
     void trimEmptyDatabases() {
-        databases.trimEmpty();
+        databases.freePagesOfEmpty();
     }
 
     Reclaimer reclaimer() {
         return reclaimer;
     }
 
-    void forget(Access access) {
-        otherChanges.add(access.totalChanges());
+    void unregisterAccess(Access access) {
+        changesWithoutOpenAccess.add(access.totalChanges());
         accesses.remove(access);
     }
 
     /// Sets what to call when a snapshot or the defragmenter keeps a lock for long. Its result is run afterwards.
-    public void onLongHold(Supplier<Runnable> listener) {
-        databases.onLongHold(listener);
+    public void onLongLockHold(Supplier<Runnable> listener) {
+        databases.onLongLockHold(listener);
     }
 }

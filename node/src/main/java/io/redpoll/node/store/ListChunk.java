@@ -18,9 +18,9 @@ import io.redpoll.platform.bytes.Slice;
 final class ListChunk {
     static final int HEADER_BYTES = 24;
 
-    private static final int NEXT = 8;
-    private static final int BYTES = 16;
-    private static final int ROOM = 20;
+    private static final int NEXT_OFFSET = 8;
+    private static final int BLOCK_BYTES_OFFSET = 16;
+    private static final int ROOM_BEFORE_OFFSET = 20;
 
     private ListChunk() {}
 
@@ -30,20 +30,20 @@ final class ListChunk {
     static long create(SlabCache cache, int bytes, boolean inFront) {
         long chunk = cache.allocate(bytes);
         Memory.putLong(chunk, 0);
-        Memory.putLong(chunk + NEXT, 0);
-        Memory.putInt(chunk + BYTES, bytes);
-        Memory.putInt(chunk + ROOM, inFront ? bytes - HEADER_BYTES - Listpack.EMPTY_BYTES : 0);
+        Memory.putLong(chunk + NEXT_OFFSET, 0);
+        Memory.putInt(chunk + BLOCK_BYTES_OFFSET, bytes);
+        Memory.putInt(chunk + ROOM_BEFORE_OFFSET, inFront ? bytes - HEADER_BYTES - Listpack.EMPTY_BYTES : 0);
         Listpack.create(listpack(chunk));
         return chunk;
     }
 
     static void free(SlabCache cache, long chunk) {
-        cache.free(chunk, bytes(chunk));
+        cache.free(chunk, blockBytes(chunk));
     }
 
     /// Copies a chunk, without its links.
     static long duplicate(SlabCache cache, long chunk) {
-        int bytes = bytes(chunk);
+        int bytes = blockBytes(chunk);
         long duplicate = cache.allocate(bytes);
         Memory.copy(chunk, duplicate, bytes);
         setPrevious(duplicate, 0);
@@ -60,20 +60,20 @@ final class ListChunk {
     }
 
     static long next(long chunk) {
-        return Memory.getLong(chunk + NEXT);
+        return Memory.getLong(chunk + NEXT_OFFSET);
     }
 
     static void setNext(long chunk, long next) {
-        Memory.putLong(chunk + NEXT, next);
+        Memory.putLong(chunk + NEXT_OFFSET, next);
     }
 
-    static int bytes(long chunk) {
-        return Memory.getInt(chunk + BYTES);
+    static int blockBytes(long chunk) {
+        return Memory.getInt(chunk + BLOCK_BYTES_OFFSET);
     }
 
     /// Address of the listpack; valid until the chunk is changed.
     static long listpack(long chunk) {
-        return chunk + HEADER_BYTES + Memory.getInt(chunk + ROOM);
+        return chunk + HEADER_BYTES + Memory.getInt(chunk + ROOM_BEFORE_OFFSET);
     }
 
     static int count(long chunk) {
@@ -86,27 +86,27 @@ final class ListChunk {
     }
 
     static int roomBefore(long chunk) {
-        return Memory.getInt(chunk + ROOM);
+        return Memory.getInt(chunk + ROOM_BEFORE_OFFSET);
     }
 
     static int roomAfter(long chunk) {
-        return bytes(chunk) - usedBytes(chunk) - roomBefore(chunk);
+        return blockBytes(chunk) - usedBytes(chunk) - roomBefore(chunk);
     }
 
     /// Moves the listpack, so that all room is on one side of it.
     static void moveRoomToOneSide(long chunk, boolean inFront) {
-        int room = inFront ? bytes(chunk) - usedBytes(chunk) : 0;
+        int room = inFront ? blockBytes(chunk) - usedBytes(chunk) : 0;
         long listpack = listpack(chunk);
         Memory.move(listpack, chunk + HEADER_BYTES + room, Listpack.bytes(listpack));
-        Memory.putInt(chunk + ROOM, room);
+        Memory.putInt(chunk + ROOM_BEFORE_OFFSET, room);
     }
 
     /// Copies the content of a chunk, including its links, to another one that is large enough.
     static void copy(long chunk, long target, boolean inFront) {
         setPrevious(target, previous(chunk));
         setNext(target, next(chunk));
-        int room = inFront ? bytes(target) - usedBytes(chunk) : 0;
-        Memory.putInt(target + ROOM, room);
+        int room = inFront ? blockBytes(target) - usedBytes(chunk) : 0;
+        Memory.putInt(target + ROOM_BEFORE_OFFSET, room);
         Memory.copy(listpack(chunk), listpack(target), Listpack.bytes(listpack(chunk)));
     }
 
@@ -120,6 +120,6 @@ final class ListChunk {
     }
 
     private static void setListpackAddress(long chunk, long listpack) {
-        Memory.putInt(chunk + ROOM, (int) (listpack - chunk - HEADER_BYTES));
+        Memory.putInt(chunk + ROOM_BEFORE_OFFSET, (int) (listpack - chunk - HEADER_BYTES));
     }
 }

@@ -12,7 +12,7 @@ final class ListCursor {
     /// The element; 0 before the first and after the last one.
     long entry;
 
-    private long home;
+    private long chainHeader;
     private long listpack;
     private boolean isPacked;
 
@@ -20,7 +20,7 @@ final class ListCursor {
     /// @param value the address of the value in its key's record
     ListCursor open(int kind, long value) {
         isPacked = Encoding.of(kind) == Encoding.LISTPACK;
-        home = value;
+        chainHeader = value;
         listpack = value;
         chunk = 0;
         entry = 0;
@@ -34,20 +34,20 @@ final class ListCursor {
             entry = Listpack.seek(listpack, index);
             return entry != 0;
         }
-        long count = ChunkChain.count(home);
+        long count = ChunkChain.elementCount(chainHeader);
         long at = index < 0 ? index + count : index;
         if (at < 0 || at >= count) {
             entry = 0;
             return false;
         }
         if (at < count / 2) {
-            chunk = ChunkChain.head(home);
+            chunk = ChunkChain.head(chainHeader);
             for (long size = ListChunk.count(chunk); at >= size; size = ListChunk.count(chunk)) {
                 at -= size;
                 chunk = ListChunk.next(chunk);
             }
         } else {
-            chunk = ChunkChain.tail(home);
+            chunk = ChunkChain.tail(chainHeader);
             at -= count - ListChunk.count(chunk);
             while (at < 0) {
                 chunk = ListChunk.previous(chunk);
@@ -63,7 +63,7 @@ final class ListCursor {
     boolean next() {
         entry = Listpack.next(entry);
         if (entry == 0 && chunk != 0) {
-            enter(ListChunk.next(chunk), true);
+            enterChunk(ListChunk.next(chunk), true);
         }
         return entry != 0;
     }
@@ -72,17 +72,17 @@ final class ListCursor {
     boolean previous() {
         entry = Listpack.previous(listpack, entry);
         if (entry == 0 && chunk != 0) {
-            enter(ListChunk.previous(chunk), false);
+            enterChunk(ListChunk.previous(chunk), false);
         }
         return entry != 0;
     }
 
     /// Goes to the first or the last element of a chunk; if the chunk is 0, to the position after the end of the list.
-    void enter(long entered, boolean first) {
-        chunk = entered;
-        if (entered != 0) {
-            listpack = ListChunk.listpack(entered);
-            entry = first ? Listpack.first(listpack) : Listpack.last(listpack);
+    void enterChunk(long newChunk, boolean atFirstEntry) {
+        chunk = newChunk;
+        if (newChunk != 0) {
+            listpack = ListChunk.listpack(newChunk);
+            entry = atFirstEntry ? Listpack.first(listpack) : Listpack.last(listpack);
         } else {
             entry = 0;
         }
@@ -93,7 +93,7 @@ final class ListCursor {
         if (isPacked) {
             entry = atHead ? Listpack.first(listpack) : Listpack.last(listpack);
         } else {
-            enter(atHead ? ChunkChain.head(home) : ChunkChain.tail(home), atHead);
+            enterChunk(atHead ? ChunkChain.head(chainHeader) : ChunkChain.tail(chainHeader), atHead);
         }
         return entry != 0;
     }

@@ -17,18 +17,18 @@ final class ListType implements ValueType {
     }
 
     @Override
-    public long extent(int encoding, long value) {
-        return ChunkChain.count(value);
+    public long estimateElements(int encoding, long value) {
+        return ChunkChain.elementCount(value);
     }
 
     @Override
-    public long blocks(int encoding, long value) {
-        return ChunkChain.chunks(value);
+    public long estimateBlocks(int encoding, long value) {
+        return ChunkChain.chunkCount(value);
     }
 
     @Override
-    public long bytes(int encoding, long value, long samples) {
-        return ChunkChain.bytes(value, samples);
+    public long externalBytes(int encoding, long value, long samples) {
+        return ChunkChain.estimateChunkBytes(value, samples);
     }
 
     @Override
@@ -43,6 +43,6 @@ final class ListType implements ValueType {
 
     @Override
     public long move(ValueMover mover, int encoding, long value, long position) {
-        return mover.moveChain(value, (int) position);
+        return mover.moveChunkChain(value, (int) position);
     }
 }

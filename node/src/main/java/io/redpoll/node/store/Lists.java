@@ -9,14 +9,14 @@ import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/// Lists: ordered values. One is opened at a time: [#open(Slice)] opens it for reading, [#claim(Slice)] for changes.
-/// The other methods apply to the opened one.
+/// Lists: ordered values. One is opened at a time: [#open(Slice)] opens it for reading, [#openForWrite(Slice)] for
+/// changes. The other methods apply to the opened one.
 ///
 /// A short list is packed in the key's record; a longer one is a chain of chunks. Used by one thread, with the lock of
 /// the opened key's slot held. Arguments must not point into the store.
 public final class Lists {
-    private static final int PACKED = Encoding.kind(Type.LIST, Encoding.LISTPACK);
-    private static final int CHAIN = Encoding.kind(Type.LIST, Encoding.QUICKLIST);
+    private static final int LISTPACK_KIND = Encoding.kind(Type.LIST, Encoding.LISTPACK);
+    private static final int QUICKLIST_KIND = Encoding.kind(Type.LIST, Encoding.QUICKLIST);
 
     private final RecordAccess access;
     private final KeyTable table;
@@ -25,14 +25,14 @@ public final class Lists {
     private final ListCursor cursor = new ListCursor();
     private final ListpackText text = new ListpackText();
     private final ListpackText movedText = new ListpackText();
-    private final Slice copied = new Slice();
+    private final Slice rotatedElement = new Slice();
     private final ElementIterator elements = new ElementIterator();
 
     // The key of the opened list.
     private Slice key = new Slice();
     private long record;
-    private long changes;
-    private boolean shrunk;
+    private long changeCount;
+    private boolean hasShrunk;
 
     Lists(RecordAccess access) {
         this.access = access;
@@ -49,13 +49,14 @@ public final class Lists {
         return open(newKey, access.read(newKey, Type.LIST));
     }
 
-    /// Opens the list at a key for changes; the key need not exist. Afterwards, [#changed(Event)] reports the changes.
+    /// Opens the list at a key for changes; the key need not exist. Afterwards, [#finishChanges(Event)] reports
+    /// the changes.
     ///
     /// @throws WrongTypeException if the key has another type
-    public boolean claim(Slice newKey) {
-        changes = 0;
-        shrunk = false;
-        return open(newKey, access.claim(newKey, Type.LIST));
+    public boolean openForWrite(Slice newKey) {
+        changeCount = 0;
+        hasShrunk = false;
+        return open(newKey, access.findForWrite(newKey, Type.LIST));
     }
 
     private boolean open(Slice newKey, long found) {
@@ -76,15 +77,15 @@ public final class Lists {
     }
 
     private boolean isPacked() {
-        return KeyRecord.kind(record) == PACKED;
+        return KeyRecord.kind(record) == LISTPACK_KIND;
     }
 
-    private long value() {
+    private long valueAddress() {
         return KeyRecord.valueAddress(record);
     }
 
-    private ListCursor cursor() {
-        return cursor.open(KeyRecord.kind(record), value());
+    private ListCursor openCursor() {
+        return cursor.open(KeyRecord.kind(record), valueAddress());
     }
 
     /// Number of elements.
@@ -92,23 +93,23 @@ public final class Lists {
         if (record == 0) {
             return 0;
         }
-        return isPacked() ? Listpack.count(value()) : ChunkChain.count(value());
+        return isPacked() ? Listpack.count(valueAddress()) : ChunkChain.elementCount(valueAddress());
     }
 
     /// The element at an index, from 0 or, if negative, from the end; valid until the next call; null if there is none.
     public @Nullable Slice get(long index) {
-        return record != 0 && cursor().seek(index) ? text.of(cursor.entry) : null;
+        return record != 0 && openCursor().seek(index) ? text.of(cursor.entry) : null;
     }
 
     /// The first or the last element, which must exist; valid until the next call.
-    public Slice end(boolean head) {
-        cursor().begin(head);
+    public Slice peek(boolean atHead) {
+        openCursor().begin(atHead);
         return text.of(cursor.entry);
     }
 
     /// Returns an iterator that is already positioned at the element with this index, which must exist.
     public ElementIterator elementsFrom(long index) {
-        elements.open(KeyRecord.kind(record), value());
+        elements.open(KeyRecord.kind(record), valueAddress());
         elements.seek(index);
         return elements;
     }
@@ -117,14 +118,14 @@ public final class Lists {
     ///
     /// @param fromHead whether to search from the head, in ascending order; otherwise from the tail, in descending
     ///     order
-    /// @param compared the maximum number of elements to compare
+    /// @param comparedMax the maximum number of elements to compare
     /// @param visitor returns whether to continue
-    public void find(Slice wanted, boolean fromHead, long compared, LongPredicate visitor) {
-        if (record == 0 || !cursor().begin(fromHead)) {
+    public void visitMatchingIndexes(Slice wanted, boolean fromHead, long comparedMax, LongPredicate visitor) {
+        if (record == 0 || !openCursor().begin(fromHead)) {
             return;
         }
         long index = fromHead ? 0 : count() - 1;
-        for (long left = compared; left > 0; left--) {
+        for (long left = comparedMax; left > 0; left--) {
             if (Listpack.equals(cursor.entry, wanted) && !visitor.test(index)) {
                 return;
             }
@@ -137,17 +138,17 @@ public final class Lists {
 
     /// Adds a value at an end of the current list.
     public void push(boolean atHead, Slice value) {
-        changes++;
+        changeCount++;
         if (record == 0) {
-            table.create(key, PACKED, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
+            table.create(key, LISTPACK_KIND, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
             record = table.find(key);
-            Listpack.create(value());
+            Listpack.create(valueAddress());
         }
-        if (isPacked() && !fits(value)) {
-            unpack();
+        if (isPacked() && !staysPackedWith(value)) {
+            convertListpackToChain();
         }
         if (isPacked()) {
-            insertPacked(atHead ? Listpack.start(value()) : Listpack.end(value()), value);
+            insertPacked(atHead ? Listpack.start(valueAddress()) : Listpack.end(valueAddress()), value);
         } else {
             chain.push(atHead, value);
         }
@@ -155,28 +156,28 @@ public final class Lists {
 
     /// As in Redis: whether the list can stay packed with this element, without counting the header of its entry
     /// (t_list.c, listTypeTryConvertListpack).
-    private boolean fits(Slice value) {
+    private boolean staysPackedWith(Slice value) {
         var limits = access.encodings();
-        return Listpack.bytes(value()) + (long) value.length() <= limits.listNodeBytesMax()
-                && Listpack.count(value()) < limits.listNodeEntriesMax();
+        return Listpack.bytes(valueAddress()) + (long) value.length() <= limits.listNodeBytesMax()
+                && Listpack.count(valueAddress()) < limits.listNodeEntriesMax();
     }
 
     private void insertPacked(long at, Slice value) {
-        long offset = at - value();
-        resize(Listpack.bytes(value()) + Listpack.entryBytes(value));
-        Listpack.insert(value(), value() + offset, value);
+        long offset = at - valueAddress();
+        resizeListpack(Listpack.bytes(valueAddress()) + Listpack.entryBytes(value));
+        Listpack.insert(valueAddress(), valueAddress() + offset, value);
     }
 
-    private void resize(int bytes) {
+    private void resizeListpack(int bytes) {
         record = table.resize(record, bytes, false);
     }
 
-    private void unpack() {
-        int bytes = Listpack.bytes(value());
+    private void convertListpackToChain() {
+        int bytes = Listpack.bytes(valueAddress());
         long copy = cache.allocate(bytes);
-        Memory.copy(value(), copy, bytes);
-        record = table.replace(record, key, CHAIN, ChunkChain.HOME_BYTES, KeyRecord.expiresAt(record));
-        ChunkChain.create(value());
+        Memory.copy(valueAddress(), copy, bytes);
+        record = table.replace(record, key, QUICKLIST_KIND, ChunkChain.HEADER_BYTES, KeyRecord.expiresAt(record));
+        ChunkChain.create(valueAddress());
         openChain();
         if (!Listpack.isEmpty(copy)) {
             chain.fillFrom(copy);
@@ -189,8 +190,8 @@ public final class Lists {
     /// listTypeTryConvertQuicklist).
     private void packIfShort() {
         var limits = access.encodings();
-        long only = ChunkChain.head(value());
-        if (ChunkChain.chunks(value()) != 1) {
+        long only = ChunkChain.head(valueAddress());
+        if (ChunkChain.chunkCount(valueAddress()) != 1) {
             return;
         }
         long listpack = ListChunk.listpack(only);
@@ -200,8 +201,8 @@ public final class Lists {
         }
         long copy = cache.allocate(bytes);
         Memory.copy(listpack, copy, bytes);
-        record = table.replace(record, key, PACKED, bytes, KeyRecord.expiresAt(record));
-        Memory.copy(copy, value(), bytes);
+        record = table.replace(record, key, LISTPACK_KIND, bytes, KeyRecord.expiresAt(record));
+        Memory.copy(copy, valueAddress(), bytes);
         cache.free(copy, bytes);
     }
 
@@ -211,40 +212,40 @@ public final class Lists {
         if (!isPacked()) {
             chain.pop(atHead);
         } else {
-            Listpack.remove(value(), atHead ? Listpack.first(value()) : Listpack.last(value()), 1);
-            resize(Listpack.bytes(value()));
+            Listpack.remove(valueAddress(), atHead ? Listpack.first(valueAddress()) : Listpack.last(valueAddress()), 1);
+            resizeListpack(Listpack.bytes(valueAddress()));
         }
     }
 
     private void countRemoval() {
-        changes++;
-        shrunk = true;
+        changeCount++;
+        hasShrunk = true;
     }
 
     /// Replaces the element at an index of the current list; returns false if there is none.
     public boolean set(long index, Slice value) {
-        if (record == 0 || !cursor().seek(index)) {
+        if (record == 0 || !openCursor().seek(index)) {
             return false;
         }
-        changes++;
-        if (isPacked() && !fits(value)) {
-            unpack();
-            cursor().seek(index);
-            shrunk = true;
+        changeCount++;
+        if (isPacked() && !staysPackedWith(value)) {
+            convertListpackToChain();
+            openCursor().seek(index);
+            hasShrunk = true;
         }
         if (!isPacked()) {
             chain.set(cursor, value);
             return true;
         }
-        long offset = cursor.entry - value();
+        long offset = cursor.entry - valueAddress();
         int growth = Listpack.entryBytes(value) - Listpack.bytesOf(cursor.entry);
-        int bytes = Listpack.bytes(value());
+        int bytes = Listpack.bytes(valueAddress());
         if (growth > 0) {
-            resize(bytes + growth);
+            resizeListpack(bytes + growth);
         }
-        Listpack.replace(value(), value() + offset, value);
+        Listpack.replace(valueAddress(), valueAddress() + offset, value);
         if (growth < 0) {
-            resize(bytes + growth);
+            resizeListpack(bytes + growth);
         }
         return true;
     }
@@ -256,10 +257,10 @@ public final class Lists {
         if (index < 0) {
             return false;
         }
-        changes++;
-        if (isPacked() && !fits(value)) {
-            unpack();
-            cursor().seek(index);
+        changeCount++;
+        if (isPacked() && !staysPackedWith(value)) {
+            convertListpackToChain();
+            openCursor().seek(index);
         }
         if (!isPacked()) {
             chain.insert(cursor, after, value);
@@ -271,7 +272,7 @@ public final class Lists {
 
     /// Moves the cursor to the first element that equals the value, and returns its index; −1 if there is none.
     private long indexOf(Slice wanted) {
-        if (record == 0 || !cursor().begin(true)) {
+        if (record == 0 || !openCursor().begin(true)) {
             return -1;
         }
         for (long index = 0; ; index++) {
@@ -288,10 +289,11 @@ public final class Lists {
     ///
     /// @return how many were removed
     public long remove(boolean fromHead, long countMax, Slice wanted) {
-        if (record == 0 || !cursor().begin(fromHead)) {
+        if (record == 0 || !openCursor().begin(fromHead)) {
             return 0;
         }
-        long count = isPacked() ? removePacked(fromHead, countMax, wanted) : removeChained(fromHead, countMax, wanted);
+        long count =
+                isPacked() ? removePacked(fromHead, countMax, wanted) : removeFromChain(fromHead, countMax, wanted);
         if (count > 0) {
             countRemoval();
         }
@@ -299,7 +301,7 @@ public final class Lists {
     }
 
     private long removePacked(boolean fromHead, long countMax, Slice wanted) {
-        long listpack = value();
+        long listpack = valueAddress();
         long count = 0;
         long entry = cursor.entry;
         while (entry != 0 && count < countMax) {
@@ -308,20 +310,20 @@ public final class Lists {
             if (Listpack.equals(entry, wanted)) {
                 Listpack.remove(listpack, entry, 1);
                 count++;
-                entry = fromHead ? Listpack.orNone(entry) : before;
+                entry = fromHead ? Listpack.entryOrZero(entry) : before;
             } else {
                 entry = fromHead ? Listpack.next(entry) : before;
             }
         }
         if (count > 0) {
-            resize(Listpack.bytes(listpack));
+            resizeListpack(Listpack.bytes(listpack));
         }
         return count;
     }
 
-    private long removeChained(boolean fromHead, long countMax, Slice wanted) {
+    private long removeFromChain(boolean fromHead, long countMax, Slice wanted) {
         long count = 0;
-        long chunk = fromHead ? ChunkChain.head(value()) : ChunkChain.tail(value());
+        long chunk = fromHead ? ChunkChain.head(valueAddress()) : ChunkChain.tail(valueAddress());
         boolean followsChange = false;
         while (chunk != 0 && (count < countMax || followsChange)) {
             long nextChunk = fromHead ? ListChunk.next(chunk) : ListChunk.previous(chunk);
@@ -344,7 +346,7 @@ public final class Lists {
         long atHead = last < first ? count : first;
         long atTail = last < first ? 0 : count - 1 - last;
         if (atHead == 0 && atTail == 0) {
-            changes++; // as in Redis, LTRIM has its event even if it removes nothing
+            changeCount++; // as in Redis, LTRIM has its event even if it removes nothing
             return;
         }
         countRemoval();
@@ -353,14 +355,14 @@ public final class Lists {
             chain.trim(false, atTail);
             return;
         }
-        long listpack = value();
+        long listpack = valueAddress();
         if (atTail > 0) {
             Listpack.remove(listpack, Listpack.seek(listpack, count - atTail), (int) atTail);
         }
         if (atHead > 0) {
             Listpack.remove(listpack, Listpack.first(listpack), (int) atHead);
         }
-        resize(Listpack.bytes(listpack));
+        resizeListpack(Listpack.bytes(listpack));
     }
 
     /// Moves an element from one end of a list, which must not be empty, to an end of the same or another list, and
@@ -369,21 +371,21 @@ public final class Lists {
     /// @param receiver receives the element before it is moved
     /// @throws WrongTypeException if one of the keys has another type
     public void move(Slice from, boolean fromHead, Slice to, boolean toHead, Consumer<Slice> receiver) {
-        claim(to);
-        claim(from);
-        cursor().begin(fromHead);
+        openForWrite(to);
+        openForWrite(from);
+        openCursor().begin(fromHead);
         var value = movedText.of(cursor.entry);
         receiver.accept(value);
         if (from.sameAs(to)) {
             rotate(fromHead, toHead, value);
         } else {
             // Changing one list does not change the address of the other list's elements.
-            claim(to);
+            openForWrite(to);
             push(toHead, value);
-            changed(toHead ? Event.LPUSH : Event.RPUSH);
-            claim(from);
+            finishChanges(toHead ? Event.LPUSH : Event.RPUSH);
+            openForWrite(from);
             pop(fromHead);
-            changed(fromHead ? Event.LPOP : Event.RPOP);
+            finishChanges(fromHead ? Event.LPOP : Event.RPOP);
         }
     }
 
@@ -392,25 +394,25 @@ public final class Lists {
         long copy = cache.allocate(bytes);
         Memory.copy(value.address(), copy, bytes);
         pop(fromHead);
-        push(toHead, copied.point(copy, bytes));
-        access.changed(key, toHead ? Event.LPUSH : Event.RPUSH);
-        access.changed(key, fromHead ? Event.LPOP : Event.RPOP);
+        push(toHead, rotatedElement.point(copy, bytes));
+        access.reportChange(key, toHead ? Event.LPUSH : Event.RPUSH);
+        access.reportChange(key, fromHead ? Event.LPOP : Event.RPOP);
         cache.free(copy, bytes);
     }
 
     /// Completes the changes of the current list: reports them as one event, and removes the key if no element is left.
     /// Does nothing if nothing was changed.
-    public void changed(Event event) {
-        if (changes == 0) {
+    public void finishChanges(Event event) {
+        if (changeCount == 0) {
             return;
         }
-        access.changed(key, event);
+        access.reportChange(key, event);
         if (count() == 0) {
             table.find(key);
             table.remove();
             record = 0;
             access.reportEvent(key, Event.DEL);
-        } else if (shrunk && !isPacked()) {
+        } else if (hasShrunk && !isPacked()) {
             packIfShort();
         }
     }

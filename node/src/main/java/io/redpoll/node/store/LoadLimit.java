@@ -13,7 +13,8 @@ import java.util.concurrent.locks.LockSupport;
 /// counts on [Swap].
 public final class LoadLimit {
     /// A start never refuses this much data, because a running node accepts it.
-    private static final long ACCEPTED_BYTES = ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
+    private static final long ALWAYS_ACCEPTED_BYTES =
+            ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
 
     /// How far a master may take its replica above the ceiling: more than clients can, and less than the load at
     /// the start, so that the replica can start again.
@@ -32,7 +33,7 @@ public final class LoadLimit {
 
     private final MemoryUsage usage;
     private final Slab slab;
-    private volatile long uncheckedBytes;
+    private volatile long uncheckedDataBytesMax;
     private volatile boolean isLoading;
     private volatile boolean isExceeded;
     private volatile boolean isReplicating;
@@ -46,16 +47,16 @@ public final class LoadLimit {
     ///
     /// @throws IOException if the load fails, or the data fits neither into the memory nor on the disk
     public <T> T run(Load<T> load) throws IOException {
-        return run(load, ACCEPTED_BYTES);
+        return run(load, ALWAYS_ACCEPTED_BYTES);
     }
 
     /// Like [#run(Load)], while clients may hold much of the memory. Even little data may not fit then.
-    public <T> T runBesideClients(Load<T> load) throws IOException {
+    public <T> T runLoadWhileServing(Load<T> load) throws IOException {
         return run(load, 0);
     }
 
-    private <T> T run(Load<T> load, long uncheckedBytes) throws IOException {
-        this.uncheckedBytes = uncheckedBytes;
+    private <T> T run(Load<T> load, long uncheckedDataBytesMax) throws IOException {
+        this.uncheckedDataBytesMax = uncheckedDataBytesMax;
         isExceeded = false;
         isLoading = true;
         Swap.PROCESS.setLoading(true);
@@ -119,7 +120,7 @@ public final class LoadLimit {
     /// Whether the replication has room for this many more bytes. If not, it [fails][#isExceeded()].
     boolean tryReplicaRoom(long bytes) {
         if (isReplicating
-                && (isExceeded || (MemoryCeiling.LIMIT_BYTES > 0 && !awaitReplicaRoom(bytes, excessBytes())))) {
+                && (isExceeded || (MemoryCeiling.LIMIT_BYTES > 0 && !awaitReplicaRoom(bytes, allowedExcessBytes())))) {
             isExceeded = true;
             return false;
         }
@@ -128,8 +129,8 @@ public final class LoadLimit {
 
     /// More data than a master with this limit accepts must stay below the ceiling, because the JVM may still grow.
     /// Swapped data counts, too.
-    private long excessBytes() {
-        return usage.bytes() > ACCEPTED_BYTES ? -Swap.PROCESS.swappedBytesSinceLoad() : REPLICA_EXCESS_BYTES_MAX;
+    private long allowedExcessBytes() {
+        return usage.bytes() > ALWAYS_ACCEPTED_BYTES ? -Swap.PROCESS.swappedBytesSinceLoad() : REPLICA_EXCESS_BYTES_MAX;
     }
 
     void refuseIfReplicating() {
@@ -157,7 +158,7 @@ public final class LoadLimit {
 
     /// Stops a load or the replication if this many more bytes do not fit. From any thread, while the data is
     /// consistent.
-    public void require(long bytes) {
+    public void requireRoom(long bytes) {
         if (!tryReplicaRoom(bytes)) {
             throw new ReplicaFullException();
         }
@@ -175,12 +176,12 @@ public final class LoadLimit {
 
     /// The swap files count, because even little data can fill them with its gaps.
     private boolean isAlwaysAccepted(long moreBytes) {
-        return Math.max(usage.bytes(), Swap.PROCESS.swappedBytes()) + moreBytes <= uncheckedBytes;
+        return Math.max(usage.bytes(), Swap.PROCESS.swappedBytes()) + moreBytes <= uncheckedDataBytesMax;
     }
 
-    /// Like [#require(long)], for buffers, of which only the large ones can be swapped.
-    void requireUnswapped(long bytes) {
-        require(bytes);
+    /// Like [#requireRoom(long)], for buffers, of which only the large ones can be swapped.
+    void requireUnswappedRoom(long bytes) {
+        requireRoom(bytes);
         if (isLoading && MemoryCeiling.isAboveLimitWith(bytes)) {
             throw loadFailure();
         }

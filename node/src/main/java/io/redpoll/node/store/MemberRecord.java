@@ -16,36 +16,36 @@ import io.redpoll.platform.bytes.Slice;
 ///            value
 /// ```
 final class MemberRecord {
-    static final int WORD = 1;
-    static final int VALUE = 2;
+    static final int HAS_SCORE_OR_EXPIRY = 1;
+    static final int HAS_VALUE = 2;
 
-    private static final int NAME_SHIFT = 2;
-    private static final int VALUE_SHIFT = 4;
+    private static final int NAME_WIDTH_SHIFT = 2;
+    private static final int VALUE_WIDTH_SHIFT = 4;
 
     private MemberRecord() {}
 
     /// The size of a record in bytes.
     ///
-    /// @param parts [#WORD], [#VALUE], both or neither
+    /// @param parts [#HAS_SCORE_OR_EXPIRY], [#HAS_VALUE], both or neither
     static long bytes(int parts, int nameLength, int valueLength) {
-        long bytes = 1L + (1 << power(nameLength)) + nameLength;
-        if ((parts & VALUE) != 0) {
-            bytes += (1 << power(valueLength)) + (long) valueLength;
+        long bytes = 1L + (1 << lengthWidthLog2(nameLength)) + nameLength;
+        if ((parts & HAS_VALUE) != 0) {
+            bytes += (1 << lengthWidthLog2(valueLength)) + (long) valueLength;
         }
-        return (parts & WORD) != 0 ? bytes + 8 : bytes;
+        return (parts & HAS_SCORE_OR_EXPIRY) != 0 ? bytes + 8 : bytes;
     }
 
     static long bytes(long record) {
-        return bytes(parts(record), nameLength(record), valueLength(record));
+        return bytes(optionalParts(record), nameLength(record), valueLength(record));
     }
 
     /// Writes everything but the word and the value.
     static void write(long record, int parts, Slice name, int valueLength) {
         int nameLength = name.length();
-        int namePower = power(nameLength);
-        boolean hasValue = (parts & VALUE) != 0;
-        int valuePower = hasValue ? power(valueLength) : 0;
-        Memory.putByte(record, (byte) (parts | (namePower << NAME_SHIFT) | (valuePower << VALUE_SHIFT)));
+        int namePower = lengthWidthLog2(nameLength);
+        boolean hasValue = (parts & HAS_VALUE) != 0;
+        int valuePower = hasValue ? lengthWidthLog2(valueLength) : 0;
+        Memory.putByte(record, (byte) (parts | (namePower << NAME_WIDTH_SHIFT) | (valuePower << VALUE_WIDTH_SHIFT)));
         putLength(record + 1, namePower, nameLength);
         if (hasValue) {
             putLength(record + 1 + (1 << namePower), valuePower, valueLength);
@@ -53,34 +53,34 @@ final class MemberRecord {
         Memory.copy(name.address(), nameAddress(record), nameLength);
     }
 
-    static int parts(long record) {
-        return Memory.getByte(record) & (WORD | VALUE);
+    static int optionalParts(long record) {
+        return Memory.getByte(record) & (HAS_SCORE_OR_EXPIRY | HAS_VALUE);
     }
 
-    static boolean hasWord(long record) {
-        return (Memory.getByte(record) & WORD) != 0;
+    static boolean hasScoreOrExpiry(long record) {
+        return (Memory.getByte(record) & HAS_SCORE_OR_EXPIRY) != 0;
     }
 
-    static long word(long record) {
-        return Memory.getLong(record + wordOffset(Memory.getByte(record)));
+    static long scoreOrExpiry(long record) {
+        return Memory.getLong(record + scoreOrExpiryOffset(Memory.getByte(record)));
     }
 
-    /// Changes the word of a record for which [#hasWord(long)] is true.
-    static void setWord(long record, long word) {
-        Memory.putLong(record + wordOffset(Memory.getByte(record)), word);
+    /// Changes the word of a record for which [#hasScoreOrExpiry(long)] is true.
+    static void setScoreOrExpiry(long record, long bits) {
+        Memory.putLong(record + scoreOrExpiryOffset(Memory.getByte(record)), bits);
     }
 
     static int nameLength(long record) {
-        return length(record + 1, (Memory.getByte(record) >>> NAME_SHIFT) & 3);
+        return readLength(record + 1, (Memory.getByte(record) >>> NAME_WIDTH_SHIFT) & 3);
     }
 
     /// The length of the value; 0 if there is none.
     static int valueLength(long record) {
         int head = Memory.getByte(record);
-        if ((head & VALUE) == 0) {
+        if ((head & HAS_VALUE) == 0) {
             return 0;
         }
-        return length(record + 1 + (1 << ((head >>> NAME_SHIFT) & 3)), (head >>> VALUE_SHIFT) & 3);
+        return readLength(record + 1 + (1 << ((head >>> NAME_WIDTH_SHIFT) & 3)), (head >>> VALUE_WIDTH_SHIFT) & 3);
     }
 
     static Slice name(long record, Slice view) {
@@ -97,35 +97,35 @@ final class MemberRecord {
 
     static long nameAddress(long record) {
         int head = Memory.getByte(record);
-        return record + wordOffset(head) + ((head & WORD) != 0 ? 8 : 0);
+        return record + scoreOrExpiryOffset(head) + ((head & HAS_SCORE_OR_EXPIRY) != 0 ? 8 : 0);
     }
 
     static long valueAddress(long record) {
         return nameAddress(record) + nameLength(record);
     }
 
-    private static int wordOffset(int head) {
-        int offset = 1 + (1 << ((head >>> NAME_SHIFT) & 3));
-        return (head & VALUE) != 0 ? offset + (1 << ((head >>> VALUE_SHIFT) & 3)) : offset;
+    private static int scoreOrExpiryOffset(int head) {
+        int offset = 1 + (1 << ((head >>> NAME_WIDTH_SHIFT) & 3));
+        return (head & HAS_VALUE) != 0 ? offset + (1 << ((head >>> VALUE_WIDTH_SHIFT) & 3)) : offset;
     }
 
-    private static int power(int length) {
+    private static int lengthWidthLog2(int length) {
         if (length < 256) {
             return 0;
         }
         return length < 65536 ? 1 : 2;
     }
 
-    private static int length(long at, int power) {
-        return switch (power) {
+    private static int readLength(long at, int widthLog2) {
+        return switch (widthLog2) {
             case 0 -> Memory.getByte(at) & 0xff;
             case 1 -> Memory.getShort(at) & 0xffff;
             default -> Memory.getInt(at);
         };
     }
 
-    private static void putLength(long at, int power, int length) {
-        switch (power) {
+    private static void putLength(long at, int widthLog2, int length) {
+        switch (widthLog2) {
             case 0 -> Memory.putByte(at, (byte) length);
             case 1 -> Memory.putShort(at, (short) length);
             default -> Memory.putInt(at, length);

@@ -21,10 +21,10 @@ import java.util.function.LongPredicate;
 /// [#find(Slice)] remembers the position of the member, or where it would be. Methods that change the table use that
 /// position, so call them directly after it. One object for each type and thread; the slot is locked.
 final class MemberTable {
-    static final int HOME_BYTES = 16;
+    static final int HEADER_BYTES = 16;
 
-    private static final int COUNT = 8;
-    private static final int DRAWS_MAX = 1024;
+    private static final int COUNT_OFFSET = 8;
+    private static final int RANDOM_DRAWS_MAX = 1024;
 
     /// Even a new table has an empty segment for each leading bit that all its hashes share. They do so if members
     /// are removed in the order of a scan.
@@ -32,73 +32,73 @@ final class MemberTable {
 
     private final SlabCache cache;
     private final SegmentedHashTable segments;
-    private final SegmentScan steps = new SegmentScan();
+    private final SegmentScan segmentScan = new SegmentScan();
     private final SplittableRandom random = new SplittableRandom();
-    private long home;
+    private long header;
 
     // The result of the last search.
-    private long segment;
-    private long cell;
+    private long foundSegment;
+    private long foundCellAddress;
 
-    /// @param segments the result of [#segments(SlabCache)]; all tables of a thread may share it
+    /// @param segments the result of [#newSegmentedTable(SlabCache)]; all tables of a thread may share it
     MemberTable(SlabCache cache, SegmentedHashTable segments) {
         this.cache = cache;
         this.segments = segments;
     }
 
     /// Creates the object that grows and shrinks member tables.
-    static SegmentedHashTable segments(SlabCache cache) {
+    static SegmentedHashTable newSegmentedTable(SlabCache cache) {
         var name = new Slice();
         return new SegmentedHashTable(
                 cache, record -> MemberRecord.name(record, name).hash());
     }
 
-    /// Creates an empty table at an address with [#HOME_BYTES] bytes.
-    MemberTable create(long home) {
-        Memory.putLong(home, 0);
-        Memory.putLong(home + COUNT, 0);
-        return open(home);
+    /// Creates an empty table at an address with [#HEADER_BYTES] bytes.
+    MemberTable create(long header) {
+        Memory.putLong(header, 0);
+        Memory.putLong(header + COUNT_OFFSET, 0);
+        return open(header);
     }
 
-    MemberTable open(long home) {
-        this.home = home;
+    MemberTable open(long header) {
+        this.header = header;
         return this;
     }
 
     int count() {
-        return count(home);
+        return count(header);
     }
 
-    static int count(long home) {
-        return Memory.getInt(home + COUNT);
+    static int count(long header) {
+        return Memory.getInt(header + COUNT_OFFSET);
     }
 
     /// The root of the segments.
-    static long root(long home) {
-        return Memory.getLong(home);
+    static long root(long header) {
+        return Memory.getLong(header);
     }
 
     /// The member's record, or 0.
     long find(Slice name) {
         long hash = name.hash();
-        long word = SegmentedHashTable.at(root(home), hash);
-        segment = word;
+        long word = SegmentedHashTable.segmentAt(root(header), hash);
+        foundSegment = word;
         if (word == 0) {
             return 0;
         }
-        int buckets = Segment.buckets(word);
-        long tag = Segment.tag(word, hash);
+        int buckets = Segment.bucketCount(word);
+        long tag = Segment.tagOfHash(word, hash);
         long first = Segment.bucketAddress(word, 0);
         long end = first + Segment.bucketBytes(buckets);
-        long bucket = first + (long) Segment.home(tag, buckets) * Segment.BUCKET_BYTES;
+        long bucket = first + (long) Segment.homeBucket(tag, buckets) * Segment.BUCKET_BYTES;
         for (int left = buckets; left > 0; left--) {
             for (int i = 0; i < Segment.BUCKET_BYTES; i += 8) {
                 long entry = Memory.getLong(bucket + i);
                 long record = Segment.record(entry);
-                if (Segment.tagOf(entry) == tag
+                if (Segment.tagOfEntry(entry) == tag
                         && record != 0
                         && MemberRecord.hasName(record, name.address(), name.length())) {
-                    cell = bucket + i;
+                    foundCellAddress = bucket + i;
                     return record;
                 }
             }
@@ -124,11 +124,11 @@ final class MemberTable {
     }
 
     private void insert(Slice name, long record) {
-        segment = segments.segmentWithRoom(root(home), name.hash(), 0);
-        Memory.putLong(home, segments.root());
-        Segment.insert(segment, Segment.tag(segment, name.hash()), record);
-        Segment.setCount(segment, Segment.count(segment) + 1);
-        Memory.putInt(home + COUNT, count() + 1);
+        foundSegment = segments.segmentWithRoom(root(header), name.hash(), 0);
+        Memory.putLong(header, segments.root());
+        Segment.insert(foundSegment, Segment.tagOfHash(foundSegment, name.hash()), record);
+        Segment.setCount(foundSegment, Segment.count(foundSegment) + 1);
+        Memory.putInt(header + COUNT_OFFSET, count() + 1);
     }
 
     /// Replaces the found record by one with other parts and another length of the value. The caller must write the
@@ -139,7 +139,7 @@ final class MemberTable {
         long written = record;
         if (SizeClass.of(bytes) != SizeClass.of(before)) {
             written = cache.allocate(bytes);
-            Segment.exchange(cell, written);
+            Segment.setEntryRecord(foundCellAddress, written);
         }
         MemberRecord.write(written, parts, name, valueLength);
         if (written != record) {
@@ -149,47 +149,47 @@ final class MemberTable {
     }
 
     /// Replaces the found record by one with other parts and the same value. The caller must write the word.
-    long replace(long record, Slice name, int parts) {
+    long replaceKeepingValue(long record, Slice name, int parts) {
         int valueLength = MemberRecord.valueLength(record);
         long written = cache.allocate(MemberRecord.bytes(parts, name.length(), valueLength));
         MemberRecord.write(written, parts, name, valueLength);
         Memory.copy(MemberRecord.valueAddress(record), MemberRecord.valueAddress(written), valueLength);
-        Segment.exchange(cell, written);
+        Segment.setEntryRecord(foundCellAddress, written);
         cache.free(record, MemberRecord.bytes(record));
         return written;
     }
 
     /// For a table with [FieldTimes]: updates the lower bounds with the expiry time of the member that was last found
     /// or added.
-    void expect(long atMs) {
-        if (atMs < Segment.earliest(segment)) {
-            Segment.setEarliest(segment, atMs);
+    void lowerEarliestExpiry(long atMs) {
+        if (atMs < Segment.earliest(foundSegment)) {
+            Segment.setEarliestExpiryMs(foundSegment, atMs);
         }
-        if (atMs < FieldTimes.earliest(home)) {
-            FieldTimes.setEarliest(home, atMs);
+        if (atMs < FieldTimes.earliest(header)) {
+            FieldTimes.setEarliestExpiryMs(header, atMs);
         }
     }
 
     /// Removes the found member, which has an expiry time.
-    void removeTimed() {
+    void removeWithExpiry() {
         removeExpired();
-        compactAtIntervals();
+        compactIfCountIsPowerOfTwo();
     }
 
-    /// Like [#removeTimed()], but each segment keeps its range of hashes. Call [#compactIfSparse()] after the last
-    /// one.
+    /// Like [#removeWithExpiry()], but each segment keeps its range of hashes. Call [#compactIfSparse()] after the
+    /// last one.
     void removeExpired() {
         unlink();
-        FieldTimes.setCount(home, FieldTimes.count(home) - 1);
+        FieldTimes.setExpiringFieldCount(header, FieldTimes.expiringFieldCount(header) - 1);
     }
 
     /// Removes the found member.
     void remove() {
         unlink();
-        compactAtIntervals();
+        compactIfCountIsPowerOfTwo();
     }
 
-    private void compactAtIntervals() {
+    private void compactIfCountIsPowerOfTwo() {
         if (Integer.bitCount(count()) == 1) {
             compactIfSparse();
         }
@@ -198,21 +198,21 @@ final class MemberTable {
     /// Builds the table anew if most of its segments are empty, or if it has a large directory and needs none. Segments
     /// never merge, and the work of commands is estimated from the number of members.
     void compactIfSparse() {
-        long sparse = root(home);
-        if (!Directory.is(sparse) || count() > 1L << Directory.depth(sparse)) {
+        long sparse = root(header);
+        if (!Directory.isDirectory(sparse) || count() > 1L << Directory.depth(sparse)) {
             return;
         }
         if (count() > Segment.capacity(Segment.BUCKETS_MAX)
                 && segmentCount(sparse) <= SPARE_SEGMENTS_MAX + count() / 16) {
             return;
         }
-        Memory.putLong(home, 0);
-        Memory.putInt(home + COUNT, 0);
+        Memory.putLong(header, 0);
+        Memory.putInt(header + COUNT_OFFSET, 0);
         var name = new Slice();
-        SegmentedHashTable.forEach(sparse, record -> {
+        SegmentedHashTable.forEachRecord(sparse, record -> {
             insert(MemberRecord.name(record, name), record);
-            if (FieldTimes.count(home) > 0) {
-                Segment.setEarliest(segment, FieldTimes.earliest(home));
+            if (FieldTimes.expiringFieldCount(header) > 0) {
+                Segment.setEarliestExpiryMs(foundSegment, FieldTimes.earliest(header));
             }
         });
         SegmentedHashTable.free(cache, sparse);
@@ -225,39 +225,39 @@ final class MemberTable {
     }
 
     private void unlink() {
-        long record = Segment.record(Memory.getLong(cell));
-        Segment.remove(segment, cell);
-        Segment.setCount(segment, Segment.count(segment) - 1);
-        Memory.putInt(home + COUNT, count() - 1);
+        long record = Segment.record(Memory.getLong(foundCellAddress));
+        Segment.remove(foundSegment, foundCellAddress);
+        Segment.setCount(foundSegment, Segment.count(foundSegment) - 1);
+        Memory.putInt(header + COUNT_OFFSET, count() - 1);
         cache.free(record, MemberRecord.bytes(record));
         if (count() == 0) {
-            SegmentedHashTable.free(cache, root(home));
-            Memory.putLong(home, 0);
+            SegmentedHashTable.free(cache, root(header));
+            Memory.putLong(header, 0);
         } else {
-            segment = segments.shrink(root(home), segment);
-            Memory.putLong(home, segments.root());
+            foundSegment = segments.shrinkIfSparse(root(header), foundSegment);
+            Memory.putLong(header, segments.root());
         }
     }
 
     /// A random record; all are about equally likely. There must be one.
-    long random() {
-        long root = root(home);
-        for (int draw = 0; draw < DRAWS_MAX; draw++) {
+    long randomRecord() {
+        long root = root(header);
+        for (int draw = 0; draw < RANDOM_DRAWS_MAX; draw++) {
             long record = SegmentedHashTable.randomRecord(root, random);
             if (record != 0) {
                 return record;
             }
         }
-        return randomOfSparse(root);
+        return randomRecordOfSparseTable(root);
     }
 
     /// Chooses a segment by its number of records, because most segments of a table that has shrunk are empty.
-    private long randomOfSparse(long root) {
-        long word = SegmentedHashTable.at(root, 0);
+    private long randomRecordOfSparseTable(long root) {
+        long word = SegmentedHashTable.segmentAt(root, 0);
         int left = random.nextInt(count());
         while (left >= Segment.count(word)) {
             left -= Segment.count(word);
-            word = SegmentedHashTable.at(root, Segment.end(word));
+            word = SegmentedHashTable.segmentAt(root, Segment.endPosition(word));
         }
         long record = 0;
         while (record == 0) {
@@ -270,18 +270,18 @@ final class MemberTable {
     /// 0 means both the start and the end. A member that exists during the whole scan is returned, and only once
     /// unless the table is [compacted][#compactIfSparse()].
     long scan(long cursor, int count, LongPredicate visitor) {
-        steps.begin();
-        return steps.step(root(home), cursor & ((1L << SegmentScan.POSITION_BITS) - 1), count, visitor);
+        segmentScan.begin();
+        return segmentScan.scanBatch(root(header), cursor & ((1L << SegmentScan.POSITION_BITS) - 1), count, visitor);
     }
 
     /// Completes a deep copy: after the bytes of a home were copied, duplicates the table and the members that it
     /// points to.
-    static void copy(SlabCache cache, long home) {
-        long root = root(home);
-        var table = new MemberTable(cache, segments(cache));
+    static void copy(SlabCache cache, long header) {
+        long root = root(header);
+        var table = new MemberTable(cache, newSegmentedTable(cache));
         var name = new Slice();
-        table.create(home);
-        SegmentedHashTable.forEach(root, record -> {
+        table.create(header);
+        SegmentedHashTable.forEachRecord(root, record -> {
             long copy = cache.allocate(MemberRecord.bytes(record));
             Memory.copy(record, copy, MemberRecord.bytes(record));
             table.insert(MemberRecord.name(copy, name), copy);
@@ -289,19 +289,19 @@ final class MemberTable {
     }
 
     /// The memory of a table and its members. Only the first `samples` members are measured.
-    static long bytes(long home, long samples) {
-        long root = root(home);
-        long table = Directory.is(root) ? Directory.blockBytes(root) : 0;
+    static long estimateBytes(long header, long samples) {
+        long root = root(header);
+        long table = Directory.isDirectory(root) ? Directory.blockBytes(root) : 0;
         long members = 0;
         long sampled = 0;
         long position = 0;
         do {
-            long segment = root == 0 ? 0 : SegmentedHashTable.at(root, position);
+            long segment = root == 0 ? 0 : SegmentedHashTable.segmentAt(root, position);
             if (segment == 0) {
                 break;
             }
             long cell = Segment.bucketAddress(segment, 0);
-            long end = cell + Segment.bucketBytes(Segment.buckets(segment));
+            long end = cell + Segment.bucketBytes(Segment.bucketCount(segment));
             table += end - cell;
             for (; cell < end && sampled < samples; cell += 8) {
                 long record = Segment.record(Memory.getLong(cell));
@@ -310,15 +310,15 @@ final class MemberTable {
                     sampled++;
                 }
             }
-            position = Segment.end(segment);
+            position = Segment.endPosition(segment);
         } while (position != 0);
-        return table + SizeEstimate.of(members, sampled, count(home));
+        return table + SizeEstimate.of(members, sampled, count(header));
     }
 
     /// Frees a table with all its members.
-    static void free(SlabCache cache, long home) {
-        long root = root(home);
-        SegmentedHashTable.forEach(root, record -> cache.free(record, MemberRecord.bytes(record)));
+    static void free(SlabCache cache, long header) {
+        long root = root(header);
+        SegmentedHashTable.forEachRecord(root, record -> cache.free(record, MemberRecord.bytes(record)));
         SegmentedHashTable.free(cache, root);
     }
 }

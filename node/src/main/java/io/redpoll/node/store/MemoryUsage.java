@@ -6,7 +6,7 @@ import io.redpoll.node.memory.Slab;
 final class MemoryUsage {
     /// About how much of `maxmemory` is used without any key. With a lower limit, a server has no room for keys, as in
     /// Redis.
-    private static final long OWN_BYTES = 32 << 10;
+    private static final long EMPTY_KEYSPACE_BYTES = 32 << 10;
 
     private final Slab slab;
     private final Reclaimer reclaimer;
@@ -18,13 +18,13 @@ final class MemoryUsage {
 
     /// See [Keyspace#usedMemory()].
     long bytes() {
-        return OWN_BYTES + Math.max(0, slab.usedBytes());
+        return EMPTY_KEYSPACE_BYTES + Math.max(0, slab.usedBytes());
     }
 
     /// Whether memory use exceeds a limit if the slab has `slabBytes` in use. Memory that is being freed in the
     /// background counts as free.
     boolean isAbove(long limit, long slabBytes) {
-        long excess = slabBytes + OWN_BYTES - limit;
+        long excess = slabBytes + EMPTY_KEYSPACE_BYTES - limit;
         return excess > 0 && excess > reclaimer.pendingBytes();
     }
 }

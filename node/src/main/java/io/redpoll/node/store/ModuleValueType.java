@@ -18,17 +18,17 @@ record ModuleValueType(ModuleType module) implements ValueType {
     }
 
     @Override
-    public long extent(int encoding, long value) {
-        return blocks(encoding, value);
+    public long estimateElements(int encoding, long value) {
+        return estimateBlocks(encoding, value);
     }
 
     @Override
-    public long blocks(int encoding, long value) {
+    public long estimateBlocks(int encoding, long value) {
         return module.blockCount(Memory.getLong(value));
     }
 
     @Override
-    public long bytes(int encoding, long value, long samples) {
+    public long externalBytes(int encoding, long value, long samples) {
         return module.memoryBytes(Memory.getLong(value));
     }
 
@@ -44,7 +44,7 @@ record ModuleValueType(ModuleType module) implements ValueType {
 
     @Override
     public long move(ValueMover mover, int encoding, long value, long position) {
-        Memory.putLong(value, module.move(mover.blocks()::move, Memory.getLong(value)));
+        Memory.putLong(value, module.move(mover.blockMover()::move, Memory.getLong(value)));
         return 0;
     }
 }

@@ -28,19 +28,20 @@ public final class ModuleValues {
     }
 
     /// Like [#read], but a key of another type counts as missing.
-    public long readOfType(Slice key, ModuleType type) {
+    public long readIfTypeMatches(Slice key, ModuleType type) {
         long record = access.read(key);
         return record != 0 && KeyRecord.type(record) == type.typeCode() ? root(record) : 0;
     }
 
-    /// The value of a key, which may then be changed in place. Afterwards, [#changed] reports the change.
+    /// The value of a key, which may then be changed in place. Afterwards, [#reportChange] reports the change.
     ///
     /// @throws WrongTypeException if the key has another type
-    public long claim(Slice key, ModuleType type) {
-        return root(access.claim(key, type.typeCode()));
+    public long findForWrite(Slice key, ModuleType type) {
+        return root(access.findForWrite(key, type.typeCode()));
     }
 
-    /// Creates a key that does not exist, and that then owns the value. Afterwards, [#changed] reports the change.
+    /// Creates a key that does not exist, and that then owns the value. Afterwards, [#reportChange] reports the
+    /// change.
     public void create(Slice key, ModuleType type, long root) {
         var table = access.table();
         table.find(key);
@@ -54,8 +55,8 @@ public final class ModuleValues {
     }
 
     /// Counts a change of the command, so that it is journalled, and reports it to the observers.
-    public void changed(Slice key, Event event) {
-        access.changed(key, event);
+    public void reportChange(Slice key, Event event) {
+        access.reportChange(key, event);
     }
 
     private static long root(long record) {

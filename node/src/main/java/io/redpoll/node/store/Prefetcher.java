@@ -21,17 +21,17 @@ final class Prefetcher {
 
     /// Uses the loaded values, so that the compiler does not remove the loads.
     @SuppressWarnings("UnusedVariable")
-    private long sink;
+    private long blackhole;
 
     Prefetcher(Slab slab) {
         this.slab = slab;
     }
 
-    void touch(Database database, Slice[] keys, int count) {
+    void prefetch(Database database, Slice[] keys, int count) {
         if (count > buckets.length) {
             buckets = Arrays.copyOf(buckets, count);
         }
-        var words = database.words;
+        var words = database.tableRoots;
         for (int i = 0; i < count; i++) {
             keys[i].hash();
             buckets[i] = words.get(keys[i].slot());
@@ -39,11 +39,11 @@ final class Prefetcher {
         long loaded = 0;
         for (int i = 0; i < count; i++) {
             long word = buckets[i];
-            if (Directory.is(word)) {
-                word = segment(word, keys[i].hash());
+            if (Directory.isDirectory(word)) {
+                word = segmentInDirectory(word, keys[i].hash());
             }
             if (word != 0) {
-                long bucket = bucket(word, keys[i].hash());
+                long bucket = homeBucketAddress(word, keys[i].hash());
                 if (slab.contains(bucket)) {
                     loaded += Memory.getLongUnchecked(bucket);
                     buckets[i] = bucket | ((long) Segment.depth(word) << DEPTH_SHIFT);
@@ -54,29 +54,30 @@ final class Prefetcher {
         }
         for (int i = 0; i < count; i++) {
             if (buckets[i] != 0) {
-                loaded += record(buckets[i], keys[i].hash());
+                loaded += prefetchRecord(buckets[i], keys[i].hash());
             }
         }
-        sink += loaded;
+        blackhole += loaded;
     }
 
     /// Finds the segment in a directory, whose memory may have been reused since its word was read.
-    private long segment(long directory, long hash) {
-        long cell = Directory.cell(directory, hash);
+    private long segmentInDirectory(long directory, long hash) {
+        long cell = Directory.entryAddress(directory, hash);
         return slab.contains(cell) ? Memory.getLongUnchecked(cell) : 0;
     }
 
-    private static long bucket(long word, long hash) {
-        return Segment.bucketAddress(word, Segment.home(Segment.tag(word, hash), Segment.buckets(word)));
+    private static long homeBucketAddress(long word, long hash) {
+        return Segment.bucketAddress(
+                word, Segment.homeBucket(Segment.tagOfHash(word, hash), Segment.bucketCount(word)));
     }
 
     /// Prefetches the record that the bucket most probably has for the key.
-    private long record(long touched, long hash) {
-        long bucket = touched & Segment.ADDRESS;
-        long tag = (hash << (touched >>> DEPTH_SHIFT)) >>> DEPTH_SHIFT;
+    private long prefetchRecord(long bucketAndDepth, long hash) {
+        long bucket = bucketAndDepth & Segment.ADDRESS_MASK;
+        long tag = (hash << (bucketAndDepth >>> DEPTH_SHIFT)) >>> DEPTH_SHIFT;
         for (int i = 0; i < Segment.BUCKET_BYTES; i += 8) {
             long entry = Memory.getLongUnchecked(bucket + i);
-            if (Segment.tagOf(entry) == tag) {
+            if (Segment.tagOfEntry(entry) == tag) {
                 long record = Segment.record(entry);
                 // Check the address, because the bucket's memory may have been reused. Load twice, because even a small
                 // record may span two cache lines.

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// full, the caller frees the memory itself.
 final class Reclaimer {
     /// How many elements are sampled to estimate the size of a value.
-    private static final int SAMPLES = 16;
+    private static final int SIZE_SAMPLE_COUNT = 16;
 
-    private static final long POLL_NS = 200_000;
+    private static final long POLL_INTERVAL_NS = 200_000;
 
     /// The approximate heap memory of a queued task.
     private static final int TASK_BYTES = 128;
@@ -31,15 +31,15 @@ final class Reclaimer {
     private static final long QUEUE_BYTES_MAX = Math.min(8 << 20, HeapBudget.COMMANDS.bytesMax() / 16);
 
     private final Slab slab;
-    private final HeapAccount heap = HeapBudget.COMMANDS.openAccount(QUEUE_BYTES_MAX);
+    private final HeapAccount queueHeapAccount = HeapBudget.COMMANDS.openAccount(QUEUE_BYTES_MAX);
     /// Number of values in all tasks that have not ended; each task counts as at least one.
-    private final AtomicLong pending = new AtomicLong();
+    private final AtomicLong pendingValueCount = new AtomicLong();
 
     /// About how many bytes the values that are not freed yet use.
     private final AtomicLong pendingBytes = new AtomicLong();
 
-    private final AtomicLong done = new AtomicLong();
-    private final ThreadPoolExecutor thread =
+    private final AtomicLong freedValueCount = new AtomicLong();
+    private final ThreadPoolExecutor executor =
             new ThreadPoolExecutor(1, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
                 var worker = new Thread(task, "reclaim");
                 worker.setDaemon(true);
@@ -51,12 +51,12 @@ final class Reclaimer {
 
     Reclaimer(Slab slab) {
         this.slab = slab;
-        thread.allowCoreThreadTimeOut(true);
+        executor.allowCoreThreadTimeOut(true);
     }
 
     /// Number of values that are not freed yet.
-    long pending() {
-        return pending.get();
+    long pendingValueCount() {
+        return pendingValueCount.get();
     }
 
     /// About how many bytes are still to be freed.
@@ -66,30 +66,30 @@ final class Reclaimer {
 
     /// Waits until the process has room for this many bytes, or until nothing is left to free.
     void awaitRoom(long bytes) {
-        while (pending.get() > 0 && MemoryCeiling.PROCESS.bytesUntilNearCeiling() < bytes) {
-            LockSupport.parkNanos(this, POLL_NS);
+        while (pendingValueCount.get() > 0 && MemoryCeiling.PROCESS.bytesUntilNearCeiling() < bytes) {
+            LockSupport.parkNanos(this, POLL_INTERVAL_NS);
         }
     }
 
     /// Number of values that were freed so far.
-    long done() {
-        return done.get();
+    long freedValueCount() {
+        return freedValueCount.get();
     }
 
     void resetStatistics() {
-        done.set(0);
+        freedValueCount.set(0);
     }
 
     /// Frees all keys of a database.
     ///
-    /// @param words the tables of its non-empty slots, which nothing else refers to any more
+    /// @param tableRoots the tables of its non-empty slots, which nothing else refers to any more
     /// @param keys the number of keys
     /// @param bytes about how many bytes the keys use
-    void reclaim(long[] words, long keys, long bytes) {
-        long bytesOfSlot = bytes / words.length;
-        pendingBytes.addAndGet(bytesOfSlot * words.length);
-        submit(keys, TASK_BYTES + (long) Long.BYTES * words.length, cache -> {
-            for (long word : words) {
+    void freeTablesInBackground(long[] tableRoots, long keys, long bytes) {
+        long bytesOfSlot = bytes / tableRoots.length;
+        pendingBytes.addAndGet(bytesOfSlot * tableRoots.length);
+        submitOrRunInline(keys, TASK_BYTES + (long) Long.BYTES * tableRoots.length, cache -> {
+            for (long word : tableRoots) {
                 freeSlot(cache, word);
                 pendingBytes.addAndGet(-bytesOfSlot);
             }
@@ -97,12 +97,12 @@ final class Reclaimer {
     }
 
     /// Frees everything that a slot's word refers to.
-    private static void freeSlot(SlabCache cache, long word) {
-        SegmentedHashTable.forEach(word, record -> {
+    private static void freeSlot(SlabCache cache, long tableRoot) {
+        SegmentedHashTable.forEachRecord(tableRoot, record -> {
             ExternalValues.free(cache, KeyRecord.kind(record), KeyRecord.valueAddress(record));
-            cache.free(record, KeyRecord.bytes(record));
+            cache.free(record, KeyRecord.allocatedBytes(record));
         });
-        SegmentedHashTable.free(cache, word);
+        SegmentedHashTable.free(cache, tableRoot);
     }
 
     /// Frees the data that a record's value refers to; the value is invalid afterwards. The record itself stays. Only
@@ -113,8 +113,8 @@ final class Reclaimer {
             return;
         }
         long value = KeyRecord.valueAddress(record);
-        if (ExternalValues.isLarge(kind, value)) {
-            reclaim(callerCache, kind, value, KeyRecord.valueLength(record));
+        if (ExternalValues.isTooLargeForOneStep(kind, value)) {
+            freeValueInBackground(callerCache, kind, value, KeyRecord.valueLength(record));
         } else {
             ExternalValues.free(callerCache, kind, value);
         }
@@ -123,42 +123,42 @@ final class Reclaimer {
     /// Frees a value in the background.
     ///
     /// @param value address of a value that nothing else refers to any more; its bytes are read before this returns
-    private void reclaim(SlabCache callerCache, int kind, long value, int valueLength) {
+    private void freeValueInBackground(SlabCache callerCache, int kind, long value, int valueLength) {
         long copy = callerCache.allocate(valueLength);
         Memory.copy(value, copy, valueLength);
-        long bytes = ExternalValues.bytes(kind, copy, SAMPLES);
+        long bytes = ExternalValues.bytes(kind, copy, SIZE_SAMPLE_COUNT);
         pendingBytes.addAndGet(bytes);
-        submit(1, TASK_BYTES, workerCache -> {
+        submitOrRunInline(1, TASK_BYTES, workerCache -> {
             ExternalValues.free(workerCache, kind, copy);
             workerCache.free(copy, valueLength);
             pendingBytes.addAndGet(-bytes);
         });
     }
 
-    private void submit(long values, long heapBytes, Consumer<SlabCache> work) {
-        if (heap.tryCharge(heapBytes)) {
-            inBackground(values, work.andThen(_ -> heap.release(heapBytes)));
+    private void submitOrRunInline(long values, long heapBytes, Consumer<SlabCache> work) {
+        if (queueHeapAccount.tryCharge(heapBytes)) {
+            runInBackground(values, work.andThen(_ -> queueHeapAccount.release(heapBytes)));
             return;
         }
         var temporary = slab.openCache();
         work.accept(temporary);
         temporary.close();
-        done.addAndGet(values);
+        freedValueCount.addAndGet(values);
     }
 
     /// @param values the number of values that the work frees; at least 1
-    void inBackground(long values, Consumer<SlabCache> work) {
-        pending.addAndGet(values);
-        thread.execute(() -> {
+    void runInBackground(long values, Consumer<SlabCache> work) {
+        pendingValueCount.addAndGet(values);
+        executor.execute(() -> {
             try {
                 var workerCache = cache();
                 work.accept(workerCache);
-                done.addAndGet(values);
-                if (thread.getQueue().isEmpty()) {
+                freedValueCount.addAndGet(values);
+                if (executor.getQueue().isEmpty()) {
                     workerCache.releaseCachedBlocks();
                 }
             } finally {
-                pending.addAndGet(-values);
+                pendingValueCount.addAndGet(-values);
             }
         });
     }
@@ -173,16 +173,16 @@ final class Reclaimer {
     }
 
     /// Waits until everything is freed that was queued before this call.
-    void awaitEnd() {
-        if (pending.get() != 0) {
-            CompletableFuture.runAsync(() -> {}, thread).join();
+    void awaitQueuedWork() {
+        if (pendingValueCount.get() != 0) {
+            CompletableFuture.runAsync(() -> {}, executor).join();
         }
     }
 
     /// Returns when everything is freed. No more work may be added.
     void close() {
-        awaitEnd();
-        thread.shutdown();
+        awaitQueuedWork();
+        executor.shutdown();
         var known = cache;
         if (known != null) {
             known.close();

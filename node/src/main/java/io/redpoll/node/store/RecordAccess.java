@@ -27,20 +27,20 @@ public abstract class RecordAccess {
     private final KeyspaceConfig config;
     private final Slice removedKey = new Slice();
 
-    private KeyChangeListener listener = KeyChangeListener.IGNORED;
-    private boolean watching;
-    private boolean touching = true;
-    private boolean reading;
-    private boolean replacing;
-    private boolean importing;
-    private boolean reaping;
+    private KeyChangeListener listener = KeyChangeListener.NO_OP;
+    private boolean reportsChanges;
+    private boolean marksKeysUsed = true;
+    private boolean isReadCommand;
+    private boolean isReplacingKey;
+    private boolean isImporting;
+    private boolean readsRemoveExpiredKeys;
     private boolean holdsAllLocks;
     private long nowMs;
     private int usageMark;
-    private boolean countsUses;
+    private boolean isLfuPolicy;
     private EncodingConfig encodings;
-    private int changes;
-    private long changesBefore;
+    private int changeCount;
+    private long earlierChangeCount;
     private int hits;
     private int misses;
 
@@ -56,36 +56,36 @@ public abstract class RecordAccess {
     /// Called before every command: chooses the database and the time, and resets the counts of the previous command.
     /// Needs no lock.
     ///
-    /// @param nowMs a time, or [Access#BEFORE_ALL]
+    /// @param nowMs a time, or [Access#BEFORE_ANY_EXPIRY]
     public void begin(int database, long nowMs) {
-        changesBefore += changes;
-        changes = 0;
+        earlierChangeCount += changeCount;
+        changeCount = 0;
         hits = 0;
         misses = 0;
-        replacing = false;
-        importing = false;
+        isReplacingKey = false;
+        isImporting = false;
         if (database != table.database().number) {
-            table.select(databases.get(database));
+            table.selectDatabase(databases.get(database));
         }
         encodings = config.encodings();
         boolean policyCounts = config.policy().tracksFrequency();
-        if (nowMs != this.nowMs || nowMs == ExpiryTime.BEFORE_ALL || policyCounts != countsUses) {
+        if (nowMs != this.nowMs || nowMs == ExpiryTime.BEFORE_ANY_EXPIRY || policyCounts != isLfuPolicy) {
             this.nowMs = nowMs;
-            long time = nowMs == ExpiryTime.BEFORE_ALL ? clock.nowMs() : nowMs;
-            countsUses = policyCounts;
-            usageMark = countsUses ? Frequency.initial(time) : KeyRecord.usageMarkAt(time);
+            long time = nowMs == ExpiryTime.BEFORE_ANY_EXPIRY ? clock.nowMs() : nowMs;
+            isLfuPolicy = policyCounts;
+            usageMark = isLfuPolicy ? Frequency.initialMark(time) : KeyRecord.usageMarkAt(time);
         }
     }
 
     /// Like [#begin(int, long)], for a client that imports data. No key has expired for it, but it is no replay.
-    public void beginImport(int database) {
-        begin(database, ExpiryTime.BEFORE_ALL);
-        importing = true;
+    public void beginImportCommand(int database) {
+        begin(database, ExpiryTime.BEFORE_ANY_EXPIRY);
+        isImporting = true;
     }
 
     /// Whether the command has run before: on a master, or before a restart.
     boolean isReplaying() {
-        return nowMs == ExpiryTime.BEFORE_ALL && !importing;
+        return nowMs == ExpiryTime.BEFORE_ANY_EXPIRY && !isImporting;
     }
 
     /// The limits when the command began. Values are sized by them, so CONFIG SET must not change them half-way.
@@ -94,12 +94,12 @@ public abstract class RecordAccess {
     }
 
     /// Switches to another database, without resetting the count of changes.
-    void select(int database) {
-        table.select(databases.get(database));
+    void selectDatabase(int database) {
+        table.selectDatabase(databases.get(database));
     }
 
     /// Whether `maxmemory` allows a value of this size.
-    public boolean isWithinLimit(long bytes) {
+    public boolean fitsMaxmemory(long bytes) {
         long limit = config.maxmemoryBytes();
         return limit == 0 || bytes <= limit;
     }
@@ -113,19 +113,19 @@ public abstract class RecordAccess {
     }
 
     /// The current time of the clock, which may differ from the command's time, [#nowMs()].
-    public long clockMs() {
+    public long wallClockMs() {
         return clock.nowMs();
     }
 
     /// How many changes the command has made; 0 means that there is nothing to journal. Expired and evicted keys do not
     /// count.
     public int changes() {
-        return changes;
+        return changeCount;
     }
 
     /// All changes since this object was created. From any thread; may be slightly out of date.
     long totalChanges() {
-        return changesBefore + changes;
+        return earlierChangeCount + changeCount;
     }
 
     /// How many of the command's reads found a key.
@@ -140,7 +140,7 @@ public abstract class RecordAccess {
 
     /// Sets whether the caller has locked all slots; initially false. If true, methods that normally take locks
     /// themselves do not.
-    public void holdsAllLocks(boolean all) {
+    public void setHoldsAllLocks(boolean all) {
         this.holdsAllLocks = all;
     }
 
@@ -149,31 +149,31 @@ public abstract class RecordAccess {
     }
 
     /// Sets the receiver of changes; initially none.
-    public void listen(KeyChangeListener listener) {
+    public void setListener(KeyChangeListener listener) {
         this.listener = listener;
     }
 
     /// Sets whether [KeyChangeListener#changed(int, Slice, Event)] and
     /// [KeyChangeListener#onEvent(int, Slice, Event)] are called; initially false.
-    public void watching(boolean on) {
-        this.watching = on;
+    public void setReportsChanges(boolean on) {
+        this.reportsChanges = on;
     }
 
     /// Sets whether the command is a read, so that a missing key is reported as [Event#KEYMISS]; initially false.
-    public void reading(boolean on) {
-        this.reading = on;
+    public void setReadCommand(boolean on) {
+        this.isReadCommand = on;
     }
 
     /// Sets whether a read removes an expired key; initially false. If false, and always in import mode, the key is
     /// only hidden. Must be false while iterating over a slot.
-    public void reaping(boolean on) {
-        this.reaping = on && !config.isImporting();
+    public void setReadsRemoveExpiredKeys(boolean on) {
+        this.readsRemoveExpiredKeys = on && !config.isImporting();
     }
 
     /// Sets whether the command marks its keys as used; initially true, and false for CLIENT NO-TOUCH. Call it after
-    /// [#reading(boolean)], because some eviction policies count only writes.
-    public void touching(boolean on) {
-        this.touching = on && !(reading && config.policy().ignoresReads());
+    /// [#setReadCommand(boolean)], because some eviction policies count only writes.
+    public void setMarksKeysUsed(boolean on) {
+        this.marksKeysUsed = on && !(isReadCommand && config.policy().ignoresReads());
     }
 
     /// The thread's memory cache, from which values get their blocks.
@@ -192,19 +192,19 @@ public abstract class RecordAccess {
 
     /// A record's usage mark after one more use: the current time or, with an LFU policy, the updated counter.
     int usageMarkAfterUse(long record) {
-        return countsUses
-                ? Frequency.afterUse(
+        return isLfuPolicy
+                ? Frequency.markAfterUse(
                         KeyRecord.usageMark(record), usageMark, config.lfuDecayMinutes(), config.lfuLogFactor())
                 : usageMark;
     }
 
-    boolean countsUses() {
-        return countsUses;
+    boolean isLfuPolicy() {
+        return isLfuPolicy;
     }
 
     /// How often a record is used, from 0 to 255. Valid only with an LFU policy.
     int frequency(long record) {
-        return Frequency.count(KeyRecord.usageMark(record), usageMark, config.lfuDecayMinutes());
+        return Frequency.decayedCount(KeyRecord.usageMark(record), usageMark, config.lfuDecayMinutes());
     }
 
     /// The record of a key that has not expired, for a read; 0 if there is none.
@@ -215,28 +215,31 @@ public abstract class RecordAccess {
             return 0;
         }
         hits++;
-        if (touching) {
+        if (marksKeysUsed) {
             KeyRecord.setUsageMark(record, usageMarkAfterUse(record));
         }
         return record;
     }
 
-    /// Whether the record that was just found has expired. If so, also removes it if [#reaping(boolean)] is on. A
-    /// read leaves it to the background if a snapshot would have to copy more than a small value first.
+    /// Whether the record that was just found has expired. If so, also removes it if
+    /// [#setReadsRemoveExpiredKeys(boolean)] is on. A read leaves it to the background if a snapshot would have to
+    /// copy more than a small value first.
     private boolean expireIfDue(long record) {
         if (!KeyRecord.isExpired(record, nowMs)) {
             return false;
         }
-        boolean mayRemove = reading ? mayReadChangeData() && table.snapshotSteps() <= READ_COPY_STEPS_MAX : reaping;
+        boolean mayRemove = isReadCommand
+                ? mayReadChangeData() && table.snapshotCopySteps() <= READ_COPY_STEPS_MAX
+                : readsRemoveExpiredKeys;
         if (mayRemove && hasRoomToRemove(record)) {
-            remove(record, Removal.EXPIRED);
+            reportAndRemove(record, Removal.EXPIRED);
         }
         return true;
     }
 
     private void countMiss(Slice key) {
         misses++;
-        if (reading) {
+        if (isReadCommand) {
             reportEvent(key, Event.KEYMISS);
         }
     }
@@ -261,35 +264,36 @@ public abstract class RecordAccess {
 
     /// Like [#read(Slice, int)], for a command that stores a result computed from the value. An expired key is removed
     /// first, so that replicas, which do not expire keys themselves, get the same result.
-    long readToStore(Slice key, int type) {
-        return requireType(claim(key), type);
+    long readSourceForWrite(Slice key, int type) {
+        return requireType(findForWrite(key), type);
     }
 
     /// The record of a key that will be changed, replaced or removed; 0 if there is none. Marks the key as used. An
     /// expired one is removed first.
-    long claim(Slice key) {
+    long findForWrite(Slice key) {
         long record = table.find(key);
         if (record == 0) {
             return 0;
         }
         if (KeyRecord.isExpired(record, nowMs)) {
-            remove(record, Removal.EXPIRED);
+            reportAndRemove(record, Removal.EXPIRED);
             table.find(key);
             return 0;
         }
-        if (touching) {
+        if (marksKeysUsed) {
             KeyRecord.setUsageMark(record, usageMarkAfterUse(record));
         }
         return record;
     }
 
-    /// Like [#claim(Slice)], for a key that must have this type, and whose value may then be changed in place.
+    /// Like [#findForWrite(Slice)], for a key that must have this type, and whose value may then be changed in
+    /// place.
     ///
     /// @throws WrongTypeException if it has another one
-    long claim(Slice key, int type) {
-        long record = requireType(claim(key), type);
+    long findForWrite(Slice key, int type) {
+        long record = requireType(findForWrite(key), type);
         if (record != 0) {
-            table.beforeChange();
+            table.snapshotBeforeChange();
         }
         return record;
     }
@@ -304,17 +308,17 @@ public abstract class RecordAccess {
     /// Whether the process has room to journal the removal of a key. Clients cannot create a name that is too long for
     /// that, but masters and files can.
     static boolean hasRoomToRemove(long record) {
-        return hasRoomToReport(KeyRecord.keyLength(record));
+        return hasRoomToJournalNames(KeyRecord.keyLength(record));
     }
 
     /// Whether the process has room for the record of a removal with names of this length, and for the journal's copy.
-    static boolean hasRoomToReport(long nameBytes) {
+    static boolean hasRoomToJournalNames(long nameBytes) {
         return nameBytes <= UNCHECKED_NAME_BYTES_MAX || 2 * nameBytes <= MemoryCeiling.PROCESS.unreservedBytes();
     }
 
     /// Reports the removal of the found record, then removes it.
-    void remove(long record, Removal reason) {
-        changesBefore++;
+    void reportAndRemove(long record, Removal reason) {
+        earlierChangeCount++;
         listener.removed(table.database().number, KeyRecord.key(record, removedKey), reason);
         table.remove();
     }
@@ -325,94 +329,94 @@ public abstract class RecordAccess {
     }
 
     /// Called before many expired keys or fields are removed or looked at.
-    void removingMany() {
+    void beforeSlowExpiryWork() {
         listener.removingMany();
     }
 
     /// See [KeyChangeListener#awaitingLock(int)].
-    void awaitingLock(int slot) {
+    void onAwaitingLock(int slot) {
         listener.awaitingLock(slot);
     }
 
     /// Notifies the listener that a string is about to be copied, which may be slow. Call it before anything changes.
-    void copying(long record) {
+    void beforeCopy(long record) {
         if (KeyRecord.isString(record)) {
             listener.copying(KeyRecord.valueLength(record));
         }
     }
 
-    /// Like [#copying(long)], for a new string or tree of this size.
-    void allocating(long bytes) {
+    /// Like [#beforeCopy(long)], for a new string or tree of this size.
+    void beforeAllocation(long bytes) {
         listener.copying(bytes);
     }
 
     /// See [KeyChangeListener#building(long, long)].
-    void building(long bytes, long laterBytes) {
+    void beforeResultGrows(long bytes, long laterBytes) {
         listener.building(bytes, laterBytes);
     }
 
-    /// Whether a read may now remove an expired key, or cache a result: see [#reaping(boolean)].
+    /// Whether a read may now remove an expired key, or cache a result: see [#setReadsRemoveExpiredKeys(boolean)].
     public boolean mayReadChangeData() {
-        return reaping && !listener.isBehind() && !listener.isRecordLarge();
+        return readsRemoveExpiredKeys && !listener.isBehind() && !listener.isRecordLarge();
     }
 
     /// See [KeyChangeListener#cached(int, Slice, int, Slice)].
-    void cached(Slice key, int offset, Slice bytes) {
+    void reportCachedResult(Slice key, int offset, Slice bytes) {
         listener.cached(table.database().number, key, offset, bytes);
     }
 
     /// Called before expired fields of a hash are removed.
     ///
-    /// @param all whether the hash has no other fields
-    void removingFields(Slice key, FieldNames fields, boolean all) {
-        listener.fieldsExpired(table.database().number, key, fields, all);
+    /// @param removesKey whether the hash has no other fields
+    void reportExpiredFields(Slice key, FieldNames fields, boolean removesKey) {
+        listener.fieldsExpired(table.database().number, key, fields, removesKey);
     }
 
     /// See [KeyChangeListener#slotSwept()].
-    void slotSwept() {
+    void reportSlotSwept() {
         listener.slotSwept();
     }
 
     /// Counts a change of the command, and reports it.
-    void changed(Slice key, Event event) {
-        changes++;
-        if (watching) {
+    void reportChange(Slice key, Event event) {
+        changeCount++;
+        if (reportsChanges) {
             listener.changed(table.database().number, key, event);
         }
     }
 
     /// Counts a change of the command that causes no event and does not concern a client's WATCH.
-    void changedSilently(Slice key) {
-        changes++;
-        if (watching) {
+    void reportSilentChange(Slice key) {
+        changeCount++;
+        if (reportsChanges) {
             listener.changedSilently(table.database().number, key);
         }
     }
 
     /// Reports an additional event for a change that was already counted.
     void reportEvent(Slice key, Event event) {
-        if (watching) {
+        if (reportsChanges) {
             listener.onEvent(table.database().number, key, event);
         }
     }
 
-    /// Reports a new record as a new key, unless it follows [#replacing()].
-    void created(Slice key) {
-        if (!replacing) {
+    /// Reports a new record as a new key, unless it follows [#markNextKeyAsReplacement()].
+    void reportNewKey(Slice key) {
+        if (!isReplacingKey) {
             reportEvent(key, Event.NEW);
         }
-        replacing = false;
+        isReplacingKey = false;
     }
 
     /// Notes that the next record takes the place of one that the command has just removed, so its key is not new.
-    void replacing() {
-        replacing = true;
+    void markNextKeyAsReplacement() {
+        isReplacingKey = true;
     }
 
     /// Reports that the found record will get another value. Called by the method that changes the value. For a new
     /// key, [KeyTable#create] reports [Event#NEW].
-    void overwriting(Slice key, long record, int type) {
-        if (watching) {
+    void reportOverwrite(Slice key, long record, int type) {
+        if (reportsChanges) {
             reportEvent(key, Event.OVERWRITTEN);
             if (KeyRecord.type(record) != type) {
                 reportEvent(key, Event.TYPE_CHANGED);

@@ -11,13 +11,13 @@ final class RecordExporter {
 
     /// Passes a whole database to a sink. All slots are locked.
     ///
-    /// @param between called after each segment
-    void exportAll(Database database, SnapshotSink sink, Runnable between) {
+    /// @param afterEachSegment called after each segment
+    void exportAll(Database database, SnapshotSink sink, Runnable afterEachSegment) {
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
             long position = 0;
             do {
                 position = exportSegment(database, slot, position, sink);
-                between.run();
+                afterEachSegment.run();
             } while (position != 0);
         }
     }
@@ -26,12 +26,12 @@ final class RecordExporter {
     ///
     /// @return the position of the next segment; 0 if it was the last
     long exportSegment(Database database, int slot, long position, SnapshotSink sink) {
-        long word = SegmentedHashTable.at(database.words.get(slot), position);
+        long word = SegmentedHashTable.segmentAt(database.tableRoots.get(slot), position);
         if (word == 0) {
             return 0;
         }
-        Segment.forEach(word, record -> export(database.number, record, sink));
-        return Segment.end(word);
+        Segment.forEachRecord(word, record -> export(database.number, record, sink));
+        return Segment.endPosition(word);
     }
 
     /// Passes one record of a locked slot to a sink.

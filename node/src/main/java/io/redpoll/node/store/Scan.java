@@ -13,7 +13,7 @@ final class Scan {
     private static final int SLOT_BITS = 14;
 
     private static final int RANDOM_ATTEMPTS = 128;
-    private static final int FEW_EXPIRED_MAX = 10_000;
+    private static final int SKIPPED_EXPIRED_ON_LOOP_MAX = 10_000;
     private static final long LOCK_WAIT_NS = 200_000;
 
     private final RecordAccess access;
@@ -33,10 +33,10 @@ final class Scan {
     }
 
     /// See [Keys#scan(long, int, Visitor)].
-    long next(long cursor, int count, Visitor visitor) {
+    long scanBatch(long cursor, int count, Visitor visitor) {
         int slot = (int) cursor & (HashSlot.COUNT - 1);
         long position = cursor >>> SLOT_BITS;
-        var counts = table.database().counts;
+        var counts = table.database().keyCounts;
         begin();
         while (slot < HashSlot.COUNT) {
             if (counts.get(slot) != 0) {
@@ -52,7 +52,7 @@ final class Scan {
             }
             position = 0;
             slot++;
-            if (segmentScan.visited() >= count) {
+            if (segmentScan.visitedCount() >= count) {
                 break;
             }
         }
@@ -60,12 +60,12 @@ final class Scan {
     }
 
     /// See [Keys#scanFrom(int, long, int, IntPredicate, Visitor)].
-    long scanFrom(int first, long position, int count, IntPredicate mayContinue, Visitor visitor) {
-        var counts = table.database().counts;
+    long scanFrom(int firstSlot, long position, int count, IntPredicate mayContinue, Visitor visitor) {
+        var counts = table.database().keyCounts;
         begin();
-        long next = scanSlot(first, position, count, visitor);
-        int slot = first;
-        while (next == 0 && ++slot < HashSlot.COUNT && segmentScan.visited() < count && mayContinue.test(slot)) {
+        long next = scanSlot(firstSlot, position, count, visitor);
+        int slot = firstSlot;
+        while (next == 0 && ++slot < HashSlot.COUNT && segmentScan.visitedCount() < count && mayContinue.test(slot)) {
             if (counts.get(slot) != 0) {
                 boolean takesLock = !access.holdsAllLocks();
                 if (takesLock && !locks.tryLock(slot)) {
@@ -91,7 +91,7 @@ final class Scan {
     /// Takes the lock, unless the caller holds them all.
     private void lock(int slot) {
         while (!access.holdsAllLocks() && !locks.tryLock(slot, LOCK_WAIT_NS)) {
-            access.awaitingLock(slot);
+            access.onAwaitingLock(slot);
         }
     }
 
@@ -104,10 +104,10 @@ final class Scan {
     /// Passes the keys of a locked slot to the visitor, starting at a position, until `count` have been passed. Returns
     /// the next position, 0 at the end.
     private long scanSlot(int slot, long position, int count, Visitor visitor) {
-        return segmentScan.step(table.database().words.get(slot), position, count, record -> {
+        return segmentScan.scanBatch(table.database().tableRoots.get(slot), position, count, record -> {
             if (KeyRecord.isExpired(record, access.nowMs())) {
-                if (++expiredCount == FEW_EXPIRED_MAX) {
-                    access.removingMany();
+                if (++expiredCount == SKIPPED_EXPIRED_ON_LOOP_MAX) {
+                    access.beforeSlowExpiryWork();
                 }
                 return false;
             }
@@ -116,19 +116,19 @@ final class Scan {
         });
     }
 
-    /// See [Keys#keysInSlot(int, int, Visitor)].
-    int keysInSlot(int slot, int max, Visitor visitor) {
+    /// See [Keys#visitKeysInSlot(int, int, Visitor)].
+    int visitKeysInSlot(int slot, int max, Visitor visitor) {
         begin();
         scanSlot(slot, 0, max, (key, type) -> {
-            if (segmentScan.visited() < max) {
+            if (segmentScan.visitedCount() < max) {
                 visitor.visit(key, type);
             }
         });
-        return Math.min(segmentScan.visited(), max);
+        return Math.min(segmentScan.visitedCount(), max);
     }
 
-    /// See [Keys#random(Visitor)].
-    boolean random(Visitor visitor) {
+    /// See [Keys#visitRandomKey(Visitor)].
+    boolean visitRandomKey(Visitor visitor) {
         for (int attempt = 0; attempt < RANDOM_ATTEMPTS; attempt++) {
             int slot = randomSlot();
             if (slot < 0) {
@@ -136,7 +136,7 @@ final class Scan {
             }
             lock(slot);
             try {
-                if (randomIn(slot, visitor)) {
+                if (visitRandomKeyInSlot(slot, visitor)) {
                     return true;
                 }
             } finally {
@@ -149,7 +149,7 @@ final class Scan {
         };
         long cursor = 0;
         do {
-            cursor = next(cursor, 1, (key, type) -> {
+            cursor = scanBatch(cursor, 1, (key, type) -> {
                 if (!first.found) {
                     first.found = true;
                     visitor.visit(key, type);
@@ -161,7 +161,7 @@ final class Scan {
 
     /// A random slot, chosen with a probability proportional to its number of keys; -1 if there are no keys.
     private int randomSlot() {
-        var counts = table.database().counts;
+        var counts = table.database().keyCounts;
         long size = table.database().size();
         if (size == 0) {
             return -1;
@@ -179,12 +179,13 @@ final class Scan {
 
     /// Tries random entries, including empty ones, so that keys in full and in nearly empty buckets are equally likely.
     /// The slot was chosen before it was locked, so it may be empty by now.
-    private boolean randomIn(int slot, Visitor visitor) {
-        if (table.database().words.get(slot) == 0) {
+    private boolean visitRandomKeyInSlot(int slot, Visitor visitor) {
+        if (table.database().tableRoots.get(slot) == 0) {
             return false;
         }
         for (int attempt = 0; attempt < RANDOM_ATTEMPTS; attempt++) {
-            long record = SegmentedHashTable.randomRecord(table.database().words.get(slot), random);
+            long record =
+                    SegmentedHashTable.randomRecord(table.database().tableRoots.get(slot), random);
             if (record != 0 && !KeyRecord.isExpired(record, access.nowMs())) {
                 visitor.visit(KeyRecord.key(record, key), KeyRecord.type(record));
                 return true;

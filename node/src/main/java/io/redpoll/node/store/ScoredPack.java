@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Used by one thread. An *entry* is the listpack's entry with the member's name.
 final class ScoredPack {
-    private final ListpackText names = new ListpackText();
+    private final ListpackText nameDecoder = new ListpackText();
     private final MemorySegment digits = Arena.ofAuto().allocate(Doubles.LENGTH_MAX);
-    private final Slice scoreText = new Slice();
-    private final Slice text = new Slice();
+    private final Slice formattedScore = new Slice();
+    private final Slice storedScoreText = new Slice();
 
     /// The number of members before the result of [#firstAfter].
     private int foundRank;
@@ -46,8 +46,8 @@ final class ScoredPack {
         if (Listpack.isNumber(score)) {
             return Listpack.number(score);
         }
-        Listpack.string(score, text);
-        return Doubles.parse(text.address(), text.length());
+        Listpack.string(score, storedScoreText);
+        return Doubles.parse(storedScoreText.address(), storedScoreText.length());
     }
 
     /// The score as [Doubles] writes it, valid until the next call; null if it is stored as an integer.
@@ -57,13 +57,13 @@ final class ScoredPack {
         if (Listpack.isNumber(score)) {
             return null;
         }
-        Listpack.string(score, text);
-        return text;
+        Listpack.string(score, storedScoreText);
+        return storedScoreText;
     }
 
     /// The member's bytes, valid until the next call.
     Slice name(long entry) {
-        return names.of(entry);
+        return nameDecoder.of(entry);
     }
 
     /// Number of members before an entry.
@@ -76,7 +76,7 @@ final class ScoredPack {
     }
 
     /// Number of members with a smaller score or, if `orEqual`, with this one.
-    long countScores(long pack, double score, boolean orEqual) {
+    long countScoresBelow(long pack, double score, boolean orEqual) {
         if (!orEqual && score == Double.NEGATIVE_INFINITY) {
             return 0;
         }
@@ -85,7 +85,7 @@ final class ScoredPack {
     }
 
     /// Number of members whose names precede a name or, if `orEqual`, are equal to it. All must have the same score.
-    long countNames(long pack, Slice name, boolean orEqual) {
+    long countNamesBelow(long pack, Slice name, boolean orEqual) {
         long count = 0;
         for (long entry = Listpack.first(pack); entry != 0; entry = next(entry)) {
             int order = compare(entry, name);
@@ -98,7 +98,7 @@ final class ScoredPack {
     }
 
     private int compare(long entry, Slice name) {
-        var other = names.of(entry);
+        var other = nameDecoder.of(entry);
         return Memory.compare(other.address(), other.length(), name.address(), name.length());
     }
 
@@ -142,19 +142,19 @@ final class ScoredPack {
     }
 
     /// Size of a member and its score in bytes.
-    int bytes(Slice name, double score) {
+    int memberBytes(Slice name, double score) {
         return Listpack.entryBytes(name)
-                + (isWhole(score) ? Listpack.entryBytes((long) score) : Listpack.entryBytes(textOf(score)));
+                + (isWhole(score) ? Listpack.entryBytes((long) score) : Listpack.entryBytes(formatScore(score)));
     }
 
     /// Inserts a member at its [#insertionOffset(long, Slice, double)]. The pack must have enough free bytes.
-    void insert(long pack, long place, Slice name, double score) {
-        Listpack.insert(pack, pack + place, name);
-        long behind = pack + place + Listpack.entryBytes(name);
+    void insert(long pack, long offset, Slice name, double score) {
+        Listpack.insert(pack, pack + offset, name);
+        long behind = pack + offset + Listpack.entryBytes(name);
         if (isWhole(score)) {
             Listpack.insert(pack, behind, (long) score);
         } else {
-            Listpack.insert(pack, behind, textOf(score));
+            Listpack.insert(pack, behind, formatScore(score));
         }
     }
 
@@ -164,7 +164,7 @@ final class ScoredPack {
         return score == (long) score && Math.abs(score) < 0x1p62;
     }
 
-    private Slice textOf(double score) {
-        return scoreText.point(digits.address(), Doubles.write(digits.address(), score));
+    private Slice formatScore(double score) {
+        return formattedScore.point(digits.address(), Doubles.write(digits.address(), score));
     }
 }

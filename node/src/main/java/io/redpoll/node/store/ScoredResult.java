@@ -20,8 +20,8 @@ public final class ScoredResult implements AutoCloseable {
     private final ScoredPack pack = new ScoredPack();
     private final TreeCursor cursor = new TreeCursor();
     private final Slice view = new Slice();
-    private long home;
-    private boolean begun;
+    private long header;
+    private boolean hasIterationBegun;
 
     ScoredResult(RecordAccess access, SegmentedHashTable segments) {
         this.access = access;
@@ -31,17 +31,17 @@ public final class ScoredResult implements AutoCloseable {
     }
 
     public ScoredResult begin() {
-        home = cache.allocate(ScoredTable.HOME_BYTES);
-        members.create(home);
+        header = cache.allocate(ScoredTable.HEADER_BYTES);
+        members.create(header);
         return this;
     }
 
     @Override
     public void close() {
-        if (home != 0) {
-            ScoredTable.free(cache, home);
-            cache.free(home, ScoredTable.HOME_BYTES);
-            home = 0;
+        if (header != 0) {
+            ScoredTable.free(cache, header);
+            cache.free(header, ScoredTable.HEADER_BYTES);
+            header = 0;
         }
     }
 
@@ -56,7 +56,7 @@ public final class ScoredResult implements AutoCloseable {
 
     /// Sets the score of a member, which is added if it is new.
     public void put(Slice name, double score) {
-        access.building(name.length(), SORTED_BYTES_PER_MEMBER * count());
+        access.beforeResultGrows(name.length(), SORTED_BYTES_PER_MEMBER * count());
         members.putUnsorted(name, score);
     }
 
@@ -67,15 +67,15 @@ public final class ScoredResult implements AutoCloseable {
 
     /// Sorts the members; no more can be added afterwards.
     public void sort() {
-        access.allocating(SORTED_BYTES_PER_MEMBER * count());
+        access.beforeAllocation(SORTED_BYTES_PER_MEMBER * count());
         members.buildTree();
-        begun = false;
+        hasIterationBegun = false;
     }
 
     /// Goes to the first member, then to the next; false at the end.
     public boolean next() {
-        boolean hasMember = begun ? cursor.next() : members.atRank(0, cursor);
-        begun = true;
+        boolean hasMember = hasIterationBegun ? cursor.next() : members.seekToRank(0, cursor);
+        hasIterationBegun = true;
         return hasMember;
     }
 
@@ -93,32 +93,32 @@ public final class ScoredResult implements AutoCloseable {
     /// @return how many members were stored
     public int store(Slice key, Event event) {
         int count = count();
-        long record = access.claim(key);
+        long record = access.findForWrite(key);
         if (count == 0) {
             if (record != 0) {
                 table.remove();
-                access.changed(key, Event.DEL);
+                access.reportChange(key, Event.DEL);
             }
             return 0;
         }
         if (record != 0) {
-            access.overwriting(key, record, Type.SORTED_SET);
+            access.reportOverwrite(key, record, Type.SORTED_SET);
         }
         long bytes = Listpack.EMPTY_BYTES;
         long longest = 0;
-        if (SortedSets.fits(access.encodings(), count, 0)) {
-            for (boolean hasMember = members.atRank(0, cursor); hasMember; hasMember = cursor.next()) {
-                bytes += pack.bytes(member(), score());
+        if (SortedSets.fitsListpack(access.encodings(), count, 0)) {
+            for (boolean hasMember = members.seekToRank(0, cursor); hasMember; hasMember = cursor.next()) {
+                bytes += pack.memberBytes(member(), score());
                 longest = Math.max(longest, view.length());
             }
         }
-        if (SortedSets.fits(access.encodings(), count, longest) && bytes <= Listpack.BYTES_MAX) {
-            storePacked(writeRecord(record, key, SortedSets.PACKED, (int) bytes));
+        if (SortedSets.fitsListpack(access.encodings(), count, longest) && bytes <= Listpack.BYTES_MAX) {
+            storePacked(writeRecord(record, key, SortedSets.PACKED_KIND, (int) bytes));
         } else {
-            members.moveTo(writeRecord(record, key, SortedSets.SKIPLIST, ScoredTable.HOME_BYTES));
-            members.create(home);
+            members.moveTo(writeRecord(record, key, SortedSets.SKIPLIST_KIND, ScoredTable.HEADER_BYTES));
+            members.create(header);
         }
-        access.changed(key, event);
+        access.reportChange(key, event);
         return count;
     }
 
@@ -132,7 +132,7 @@ public final class ScoredResult implements AutoCloseable {
 
     private void storePacked(long value) {
         Listpack.create(value);
-        for (boolean hasMember = members.atRank(0, cursor); hasMember; hasMember = cursor.next()) {
+        for (boolean hasMember = members.seekToRank(0, cursor); hasMember; hasMember = cursor.next()) {
             pack.insert(value, Listpack.end(value) - value, member(), score());
         }
     }

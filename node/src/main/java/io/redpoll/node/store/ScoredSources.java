@@ -14,7 +14,7 @@ public final class ScoredSources {
     private static final double SCORE_IN_SET = 1;
 
     /// Arrays for more sources than this are not kept for the next command.
-    static final int KEPT_MAX = 4096;
+    static final int REUSED_ARRAY_LENGTH_MAX = 4096;
 
     /// Up to this many sources, a difference looks each member up in all of them, and needs no memory.
     private static final int FEW_SOURCES_MAX = 16;
@@ -24,91 +24,91 @@ public final class ScoredSources {
 
     private final RecordAccess access;
     private final MemberTable members;
-    private final SetBuilder excluded;
+    private final SetBuilder excludedMembers;
     private final ScoredPack pack = new ScoredPack();
     private final ElementIterator elements = new ElementIterator();
 
     /// For each source, its encoding and the address of its value; 0 if there is no key.
     private int[] kinds = new int[8];
 
-    private long[] values = new long[8];
-    private int size;
-    private boolean isWalkEmpty;
+    private long[] valueAddresses = new long[8];
+    private int sourceCount;
+    private boolean isIteratedSourceEmpty;
 
     ScoredSources(RecordAccess access, SegmentedHashTable segments, Sets sets) {
         this.access = access;
         this.members = new MemberTable(access.cache(), segments);
-        this.excluded = new SetBuilder(access, segments, sets);
+        this.excludedMembers = new SetBuilder(access, segments, sets);
     }
 
     public ScoredSources begin() {
-        size = 0;
-        if (kinds.length > KEPT_MAX) {
+        sourceCount = 0;
+        if (kinds.length > REUSED_ARRAY_LENGTH_MAX) {
             kinds = new int[8];
-            values = new long[8];
+            valueAddresses = new long[8];
         }
         return this;
     }
 
     /// Adds the set that a key holds.
     ///
-    /// @param isForChange as for [#add]
+    /// @param storesResult as for [#add]
     /// @throws WrongTypeException if the key holds another type, even a sorted set
-    public void addSet(Slice key, boolean isForChange) {
-        add(key, isForChange, false);
+    public void addSet(Slice key, boolean storesResult) {
+        add(key, storesResult, false);
     }
 
     /// Adds the set or sorted set at a key as a source.
     ///
-    /// @param isForChange whether the command stores its result. If so, an expired key is removed first, so that
+    /// @param storesResult whether the command stores its result. If so, an expired key is removed first, so that
     ///     replicas, which do not expire keys themselves, get the same result
     /// @throws WrongTypeException if the key is neither a sorted set nor a set
-    public void add(Slice key, boolean isForChange) {
-        add(key, isForChange, true);
+    public void add(Slice key, boolean storesResult) {
+        add(key, storesResult, true);
     }
 
-    private void add(Slice key, boolean isForChange, boolean mayBeSorted) {
-        long record = isForChange ? access.claim(key) : access.read(key);
-        if (size == kinds.length) {
-            kinds = Arrays.copyOf(kinds, 2 * size);
-            values = Arrays.copyOf(values, 2 * size);
+    private void add(Slice key, boolean storesResult, boolean mayBeSorted) {
+        long record = storesResult ? access.findForWrite(key) : access.read(key);
+        if (sourceCount == kinds.length) {
+            kinds = Arrays.copyOf(kinds, 2 * sourceCount);
+            valueAddresses = Arrays.copyOf(valueAddresses, 2 * sourceCount);
         }
-        kinds[size] = 0;
-        values[size] = 0;
+        kinds[sourceCount] = 0;
+        valueAddresses[sourceCount] = 0;
         if (record != 0) {
             int type = KeyRecord.type(record);
             if (type != Type.SET && (type != Type.SORTED_SET || !mayBeSorted)) {
                 throw WrongTypeException.INSTANCE;
             }
-            kinds[size] = KeyRecord.kind(record);
-            values[size] = KeyRecord.valueAddress(record);
+            kinds[sourceCount] = KeyRecord.kind(record);
+            valueAddresses[sourceCount] = KeyRecord.valueAddress(record);
         }
-        size++;
+        sourceCount++;
     }
 
     /// Number of sources.
-    public int size() {
-        return size;
+    public int sourceCount() {
+        return sourceCount;
     }
 
     /// Number of members in a source.
-    public int count(int number) {
-        return values[number] == 0
+    public int memberCount(int sourceIndex) {
+        return valueAddresses[sourceIndex] == 0
                 ? 0
-                : elements.open(kinds[number], values[number]).count();
+                : elements.open(kinds[sourceIndex], valueAddresses[sourceIndex]).count();
     }
 
     /// Begins an iteration over the members of a source. [#next()] goes to the first one.
-    public void walk(int number) {
-        isWalkEmpty = values[number] == 0;
-        if (!isWalkEmpty) {
-            elements.open(kinds[number], values[number]);
+    public void beginIteration(int sourceIndex) {
+        isIteratedSourceEmpty = valueAddresses[sourceIndex] == 0;
+        if (!isIteratedSourceEmpty) {
+            elements.open(kinds[sourceIndex], valueAddresses[sourceIndex]);
         }
     }
 
     /// Continues to the next member; false at the end.
     public boolean next() {
-        return !isWalkEmpty && elements.next();
+        return !isIteratedSourceEmpty && elements.next();
     }
 
     /// The current member, valid until the next step.
@@ -122,70 +122,71 @@ public final class ScoredSources {
 
     /// Visits the members that only the first source has, in linear time. Afterwards, the sources are not valid.
     ///
-    /// @param work is told how many bytes will have been hashed after the next step
+    /// @param onHashedBytes is told how many bytes will have been hashed after the next step
     /// @param visitor may read the member's [#score()]
-    public void subtract(LongConsumer work, Consumer<Slice> visitor) {
-        try (var _ = excluded.begin()) {
-            long bytes = size > FEW_SOURCES_MAX ? excludeSmallSources(work) : 0;
-            walk(0);
+    public void visitDifference(LongConsumer onHashedBytes, Consumer<Slice> visitor) {
+        try (var _ = excludedMembers.begin()) {
+            long bytes = sourceCount > FEW_SOURCES_MAX ? excludeSmallSources(onHashedBytes) : 0;
+            beginIteration(0);
             while (next()) {
                 var member = member();
-                bytes += (long) size * member.length();
-                work.accept(bytes);
-                if (!isInAnother(member)) {
+                bytes += (long) sourceCount * member.length();
+                onHashedBytes.accept(bytes);
+                if (!isInOtherSource(member)) {
                     visitor.accept(member);
                 }
             }
         }
     }
 
-    /// Replaces the sources that are much smaller than the first by [#excluded]. Returns the bytes of their members.
-    private long excludeSmallSources(LongConsumer work) {
-        int countMax = count(0) / LOOKUPS_PER_ADDITION;
+    /// Replaces the sources that are much smaller than the first by [#excludedMembers]. Returns the bytes of their
+    /// members.
+    private long excludeSmallSources(LongConsumer onHashedBytes) {
+        int countMax = memberCount(0) / LOOKUPS_PER_ADDITION;
         long bytes = 0;
         int kept = 1;
-        for (int i = 1; i < size; i++) {
-            if (count(i) > countMax) {
+        for (int i = 1; i < sourceCount; i++) {
+            if (memberCount(i) > countMax) {
                 kinds[kept] = kinds[i];
-                values[kept++] = values[i];
+                valueAddresses[kept++] = valueAddresses[i];
                 continue;
             }
-            walk(i);
+            beginIteration(i);
             while (next()) {
                 var member = member();
                 bytes += member.length();
-                work.accept(bytes);
+                onHashedBytes.accept(bytes);
                 if (has(0, member)) {
-                    excluded.add(member);
+                    excludedMembers.add(member);
                 }
             }
         }
-        size = kept;
+        sourceCount = kept;
         return bytes;
     }
 
-    private boolean isInAnother(Slice member) {
-        for (int i = 1; i < size; i++) {
+    private boolean isInOtherSource(Slice member) {
+        for (int i = 1; i < sourceCount; i++) {
             if (has(i, member)) {
                 return true;
             }
         }
-        return excluded.count() > 0 && excluded.has(member);
+        return excludedMembers.count() > 0 && excludedMembers.has(member);
     }
 
     /// Whether a source has the member. Does not disturb an iteration in progress.
-    public boolean has(int number, Slice name) {
-        return !Double.isNaN(score(number, name));
+    public boolean has(int sourceIndex, Slice name) {
+        return !Double.isNaN(score(sourceIndex, name));
     }
 
     /// A member's score in a source, NaN if it is not there. Does not disturb an iteration in progress.
-    public double score(int number, Slice name) {
-        long value = values[number];
+    public double score(int sourceIndex, Slice name) {
+        long value = valueAddresses[sourceIndex];
         if (value == 0) {
             return Double.NaN;
         }
-        boolean isSet = Encoding.type(kinds[number]) == Type.SET;
-        return switch (Encoding.of(kinds[number])) {
+        boolean isSet = Encoding.typeOfKind(kinds[sourceIndex]) == Type.SET;
+        return switch (Encoding.of(kinds[sourceIndex])) {
             case Encoding.LISTPACK -> {
                 long entry = Listpack.find(Listpack.first(value), name, isSet ? 1 : 2);
                 yield entry == 0 ? Double.NaN : isSet ? SCORE_IN_SET : pack.score(entry);
@@ -195,7 +196,7 @@ public final class ScoredSources {
                 long record = members.open(value).find(name);
                 yield record == 0 ? Double.NaN : isSet ? SCORE_IN_SET : MemberTree.score(record);
             }
-            default -> throw new AssertionError("no members are known of encoding " + Encoding.of(kinds[number]));
+            default -> throw new AssertionError("no members are known of encoding " + Encoding.of(kinds[sourceIndex]));
         };
     }
 }

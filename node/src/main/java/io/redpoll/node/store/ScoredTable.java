@@ -15,46 +15,46 @@ import io.redpoll.platform.bytes.Slice;
 ///
 /// As for [MemberTable], call [#open(long)] again after moving the home.
 final class ScoredTable {
-    static final int HOME_BYTES = MemberTable.HOME_BYTES + 8;
+    static final int HEADER_BYTES = MemberTable.HEADER_BYTES + 8;
 
     private final MemberTable table;
     private final MemberTree tree;
     private final TreeCursor cursor = new TreeCursor();
     private final Slice name = new Slice();
-    private long home;
+    private long header;
 
     ScoredTable(SlabCache cache, SegmentedHashTable segments) {
         table = new MemberTable(cache, segments);
         tree = new MemberTree(cache);
     }
 
-    /// Creates an empty sorted set at an address with [#HOME_BYTES] bytes.
-    void create(long newHome) {
-        home = newHome;
-        table.create(newHome);
-        setRoot(0);
+    /// Creates an empty sorted set at an address with [#HEADER_BYTES] bytes.
+    void create(long newHeader) {
+        header = newHeader;
+        table.create(newHeader);
+        setTreeRoot(0);
     }
 
-    void open(long newHome) {
-        home = newHome;
-        table.open(newHome);
+    void open(long newHeader) {
+        header = newHeader;
+        table.open(newHeader);
     }
 
     /// The tree's root.
-    static long root(long home) {
-        return Memory.getLong(home + MemberTable.HOME_BYTES);
+    static long treeRoot(long header) {
+        return Memory.getLong(header + MemberTable.HEADER_BYTES);
     }
 
-    private long root() {
-        return root(home);
+    private long treeRoot() {
+        return treeRoot(header);
     }
 
-    private void setRoot(long root) {
-        setRoot(home, root);
+    private void setTreeRoot(long root) {
+        setTreeRoot(header, root);
     }
 
-    static void setRoot(long home, long root) {
-        Memory.putLong(home + MemberTable.HOME_BYTES, root);
+    static void setTreeRoot(long header, long root) {
+        Memory.putLong(header + MemberTable.HEADER_BYTES, root);
     }
 
     int count() {
@@ -70,41 +70,41 @@ final class ScoredTable {
     /// −1 if there is no such member.
     long rank(Slice member) {
         long record = table.find(member);
-        return record == 0 ? -1 : tree.rank(root(), record);
+        return record == 0 ? -1 : tree.rank(treeRoot(), record);
     }
 
-    long countScores(double score, boolean orEqual) {
-        long key = MemberTree.key(score);
-        return orEqual ? tree.countAtMost(root(), key, 0) : tree.countBelow(root(), key, 0);
+    long countScoresBelow(double score, boolean orEqual) {
+        long key = MemberTree.sortKeyOf(score);
+        return orEqual ? tree.countAtMost(treeRoot(), key, 0) : tree.countBelow(treeRoot(), key, 0);
     }
 
-    long countNames(Slice member, boolean orEqual) {
-        return tree.countNames(root(), member, orEqual, cursor);
+    long countNamesBelow(Slice member, boolean orEqual) {
+        return tree.countNamesBelow(treeRoot(), member, orEqual, cursor);
     }
 
-    boolean atRank(long rank, TreeCursor to) {
-        return tree.atRank(root(), rank, to);
+    boolean seekToRank(long rank, TreeCursor to) {
+        return tree.seekRank(treeRoot(), rank, to);
     }
 
     void put(Slice member, double score) {
         long record = table.find(member);
         if (record == 0) {
-            record = table.add(member, MemberRecord.WORD, 0);
+            record = table.add(member, MemberRecord.HAS_SCORE_OR_EXPIRY, 0);
         } else if (MemberTree.score(record) == score) {
             MemberTree.setScore(record, score);
             return;
         } else {
-            setRoot(tree.remove(root(), record));
+            setTreeRoot(tree.remove(treeRoot(), record));
         }
         MemberTree.setScore(record, score);
-        setRoot(tree.insert(root(), record));
+        setTreeRoot(tree.insert(treeRoot(), record));
     }
 
     /// Sets a member's score without adding the member to the tree. [#buildTree()] does that for all at once.
     void putUnsorted(Slice member, double score) {
         long record = table.find(member);
         if (record == 0) {
-            record = table.add(member, MemberRecord.WORD, 0);
+            record = table.add(member, MemberRecord.HAS_SCORE_OR_EXPIRY, 0);
         }
         MemberTree.setScore(record, score);
     }
@@ -117,13 +117,14 @@ final class ScoredTable {
     }
 
     /// Moves the sorted set to another home. After that, this one must be [created again][#create(long)].
-    void moveTo(long newHome) {
-        Memory.copy(home, newHome, HOME_BYTES);
+    void moveTo(long newHeader) {
+        Memory.copy(header, newHeader, HEADER_BYTES);
     }
 
     /// Adds all members to the tree, after they were added by [#putUnsorted(Slice, double)].
     void buildTree() {
-        SegmentedHashTable.forEach(MemberTable.root(home), record -> setRoot(tree.insert(root(), record)));
+        SegmentedHashTable.forEachRecord(
+                MemberTable.root(header), record -> setTreeRoot(tree.insert(treeRoot(), record)));
     }
 
     boolean remove(Slice member) {
@@ -131,20 +132,20 @@ final class ScoredTable {
         if (record == 0) {
             return false;
         }
-        setRoot(tree.remove(root(), record));
+        setTreeRoot(tree.remove(treeRoot(), record));
         table.remove();
         return true;
     }
 
-    void removeRange(long rank, long removed) {
-        tree.atRank(root(), rank, cursor);
-        for (long i = 0; i < removed; i++) {
+    void removeRange(long rank, long count) {
+        tree.seekRank(treeRoot(), rank, cursor);
+        for (long i = 0; i < count; i++) {
             table.find(MemberRecord.name(cursor.item(), name));
             table.remove();
             cursor.next();
         }
         // Remove by rank, which compares no members: their records have already been freed.
-        setRoot(tree.removeRange(root(), rank, removed));
+        setTreeRoot(tree.removeRange(treeRoot(), rank, count));
     }
 
     long scan(long from, int count, ScoredMemberVisitor visitor) {
@@ -156,16 +157,16 @@ final class ScoredTable {
 
     /// Completes a deep copy: after the bytes of a home were copied, duplicates the table, the tree and the members
     /// that it points to.
-    static void copy(SlabCache cache, long home) {
-        MemberTable.copy(cache, home);
+    static void copy(SlabCache cache, long header) {
+        MemberTable.copy(cache, header);
         var tree = new MemberTree(cache);
         long[] root = {0};
-        SegmentedHashTable.forEach(MemberTable.root(home), record -> root[0] = tree.insert(root[0], record));
-        Memory.putLong(home + MemberTable.HOME_BYTES, root[0]);
+        SegmentedHashTable.forEachRecord(MemberTable.root(header), record -> root[0] = tree.insert(root[0], record));
+        Memory.putLong(header + MemberTable.HEADER_BYTES, root[0]);
     }
 
-    static void free(SlabCache cache, long home) {
-        CountedTree.free(cache, root(home));
-        MemberTable.free(cache, home);
+    static void free(SlabCache cache, long header) {
+        CountedTree.free(cache, treeRoot(header));
+        MemberTable.free(cache, header);
     }
 }

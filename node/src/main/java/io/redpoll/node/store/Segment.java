@@ -32,25 +32,25 @@ import java.util.function.LongConsumer;
 /// marks that are not needed any more, so there are no tombstones.
 final class Segment {
     static final int BUCKET_BYTES = 64;
-    static final int ENTRIES = 8;
+    static final int ENTRIES_PER_BUCKET = 8;
 
     /// 143 buckets and the header take 9 KiB, which is one of the allocator's size classes; they hold 1001 records.
     static final int BUCKETS_MAX = 143;
 
-    static final long ADDRESS = 0xffff_ffff_fff8L;
-    static final long OVERFLOWED = 1;
+    static final long ADDRESS_MASK = 0xffff_ffff_fff8L;
+    static final long OVERFLOWED_BIT = 1;
 
-    private static final int LOAD = 7;
+    private static final int RECORDS_PER_BUCKET_MAX = 7;
     private static final int TAG_SHIFT = 48;
     private static final int BUCKETS_SHIFT = 54;
     private static final int DEPTH_SHIFT = 48;
     private static final int HEADER_BYTES = 64;
-    private static final int COUNT = 0;
-    private static final int VOLATILE = 4;
-    private static final int EARLIEST = 8;
-    private static final int VERSION = 16;
-    private static final int MARKED = 24;
-    private static final int PREFIX = 32;
+    private static final int COUNT_OFFSET = 0;
+    private static final int VOLATILE_FLAG_OFFSET = 4;
+    private static final int EARLIEST_EXPIRY_OFFSET = 8;
+    private static final int SNAPSHOT_VERSION_OFFSET = 16;
+    private static final int PARTIAL_SNAPSHOT_OFFSET = 24;
+    private static final int HASH_PREFIX_OFFSET = 32;
 
     private Segment() {}
 
@@ -59,89 +59,89 @@ final class Segment {
         long bytes = bytes(buckets);
         long address = cache.allocate(bytes);
         Memory.fill(address, bytes, (byte) 0);
-        Memory.putLong(address + EARLIEST, ExpiryTime.NEVER);
-        Memory.putLong(address + VERSION, version);
-        Memory.putLong(address + PREFIX, prefix);
+        Memory.putLong(address + EARLIEST_EXPIRY_OFFSET, ExpiryTime.NEVER);
+        Memory.putLong(address + SNAPSHOT_VERSION_OFFSET, version);
+        Memory.putLong(address + HASH_PREFIX_OFFSET, prefix);
         return ((long) buckets << BUCKETS_SHIFT) | ((long) depth << DEPTH_SHIFT) | address;
     }
 
-    static void free(SlabCache cache, long word) {
-        cache.free(address(word), bytes(buckets(word)));
+    static void free(SlabCache cache, long segment) {
+        cache.free(address(segment), bytes(bucketCount(segment)));
     }
 
     /// Moves the segment if it is in a region that is being emptied, and returns its word.
-    static long move(BlockMover mover, long word) {
-        long address = address(word);
-        return (word & ~ADDRESS) | mover.move(address, bytes(buckets(word)));
+    static long move(BlockMover mover, long segment) {
+        long address = address(segment);
+        return (segment & ~ADDRESS_MASK) | mover.move(address, bytes(bucketCount(segment)));
     }
 
-    static long address(long word) {
-        return word & ADDRESS;
+    static long address(long segment) {
+        return segment & ADDRESS_MASK;
     }
 
-    static int buckets(long word) {
-        return (int) (word >>> BUCKETS_SHIFT);
+    static int bucketCount(long segment) {
+        return (int) (segment >>> BUCKETS_SHIFT);
     }
 
-    static int depth(long word) {
-        return (int) (word >>> DEPTH_SHIFT) & 63;
+    static int depth(long segment) {
+        return (int) (segment >>> DEPTH_SHIFT) & 63;
     }
 
-    static int count(long word) {
-        return Memory.getInt(address(word) + COUNT);
+    static int count(long segment) {
+        return Memory.getInt(address(segment) + COUNT_OFFSET);
     }
 
-    static void setCount(long word, int count) {
-        Memory.putInt(address(word) + COUNT, count);
+    static void setCount(long segment, int count) {
+        Memory.putInt(address(segment) + COUNT_OFFSET, count);
     }
 
-    static long earliest(long word) {
-        return Memory.getLong(address(word) + EARLIEST);
+    static long earliest(long segment) {
+        return Memory.getLong(address(segment) + EARLIEST_EXPIRY_OFFSET);
     }
 
-    static void setEarliest(long word, long atMs) {
-        Memory.putLong(address(word) + EARLIEST, atMs);
+    static void setEarliestExpiryMs(long segment, long atMs) {
+        Memory.putLong(address(segment) + EARLIEST_EXPIRY_OFFSET, atMs);
     }
 
-    static boolean mayHaveVolatileKeys(long word) {
-        return Memory.getInt(address(word) + VOLATILE) != 0;
+    static boolean mayHaveVolatileKeys(long segment) {
+        return Memory.getInt(address(segment) + VOLATILE_FLAG_OFFSET) != 0;
     }
 
-    static void setMayHaveVolatileKeys(long word, boolean may) {
-        Memory.putInt(address(word) + VOLATILE, may ? 1 : 0);
+    static void setMayHaveVolatileKeys(long segment, boolean may) {
+        Memory.putInt(address(segment) + VOLATILE_FLAG_OFFSET, may ? 1 : 0);
     }
 
     /// Gives a new segment what is known about the expiry times in the one that it replaces.
-    static void inheritExpiry(long word, long replaced) {
-        setEarliest(word, earliest(replaced));
-        setMayHaveVolatileKeys(word, mayHaveVolatileKeys(replaced));
+    static void inheritExpiry(long segment, long replaced) {
+        setEarliestExpiryMs(segment, earliest(replaced));
+        setMayHaveVolatileKeys(segment, mayHaveVolatileKeys(replaced));
     }
 
-    static long version(long word) {
-        return Memory.getLong(address(word) + VERSION);
+    static long snapshotVersion(long segment) {
+        return Memory.getLong(address(segment) + SNAPSHOT_VERSION_OFFSET);
     }
 
-    static void setVersion(long word, long version) {
-        Memory.putLong(address(word) + VERSION, version);
+    static void setSnapshotVersion(long segment, long version) {
+        Memory.putLong(address(segment) + SNAPSHOT_VERSION_OFFSET, version);
     }
 
-    static long marked(long word) {
-        return Memory.getLong(address(word) + MARKED);
+    static long partialSnapshotVersion(long segment) {
+        return Memory.getLong(address(segment) + PARTIAL_SNAPSHOT_OFFSET);
     }
 
-    static void setMarked(long word, long version) {
-        Memory.putLong(address(word) + MARKED, version);
+    static void setPartialSnapshotVersion(long segment, long version) {
+        Memory.putLong(address(segment) + PARTIAL_SNAPSHOT_OFFSET, version);
     }
 
-    static long prefix(long word) {
-        return Memory.getLong(address(word) + PREFIX);
+    static long hashPrefix(long segment) {
+        return Memory.getLong(address(segment) + HASH_PREFIX_OFFSET);
     }
 
     /// Passes the address of every record to the consumer, in no particular order. Records may be freed meanwhile, but
     /// the segment must not change.
-    static void forEach(long word, LongConsumer records) {
-        long first = bucketAddress(word, 0);
-        long end = first + bucketBytes(buckets(word));
+    static void forEachRecord(long segment, LongConsumer records) {
+        long first = bucketAddress(segment, 0);
+        long end = first + bucketBytes(bucketCount(segment));
         for (long at = first; at < end; at += 8) {
             long record = record(Memory.getLong(at));
             if (record != 0) {
@@ -151,24 +151,24 @@ final class Segment {
     }
 
     /// The first hash position after the segment, 0 if it is the last.
-    static long end(long word) {
-        int depth = depth(word);
-        return depth == 0 ? 0 : prefix(word) + (1L << (64 - depth));
+    static long endPosition(long segment) {
+        int depth = depth(segment);
+        return depth == 0 ? 0 : hashPrefix(segment) + (1L << (64 - depth));
     }
 
     /// The hash position at which a tag begins.
-    static long position(long word, long tag) {
-        return prefix(word) + (tag << (TAG_SHIFT - depth(word)));
+    static long positionOfTag(long segment, long tag) {
+        return hashPrefix(segment) + (tag << (TAG_SHIFT - depth(segment)));
     }
 
     /// The most records in a segment with this many buckets.
     static int capacity(int buckets) {
-        return buckets * LOAD;
+        return buckets * RECORDS_PER_BUCKET_MAX;
     }
 
     /// The least number of buckets for `count` records, rounded up to fill a block of memory.
     static int bucketsFor(int count) {
-        int buckets = Math.max(1, (count + LOAD - 1) / LOAD);
+        int buckets = Math.max(1, (count + RECORDS_PER_BUCKET_MAX - 1) / RECORDS_PER_BUCKET_MAX);
         long bytes = bytes(buckets);
         long rounded = SizeClass.roundUp(bytes);
         return (int) ((rounded - HEADER_BYTES) / BUCKET_BYTES);
@@ -176,16 +176,16 @@ final class Segment {
 
     /// The tag of a hash in this segment. For a scan position, this is the lowest tag of the keys at or after that
     /// position.
-    static long tag(long word, long hash) {
-        return (hash << depth(word)) >>> TAG_SHIFT;
+    static long tagOfHash(long segment, long hash) {
+        return (hash << depth(segment)) >>> TAG_SHIFT;
     }
 
-    static long tagOf(long entry) {
+    static long tagOfEntry(long entry) {
         return entry >>> TAG_SHIFT;
     }
 
     static long record(long entry) {
-        return entry & ADDRESS;
+        return entry & ADDRESS_MASK;
     }
 
     static long entry(long tag, long record) {
@@ -193,7 +193,7 @@ final class Segment {
     }
 
     /// The index of a tag's home bucket.
-    static int home(long tag, int buckets) {
+    static int homeBucket(long tag, int buckets) {
         return (int) ((tag * buckets) >>> 16);
     }
 
@@ -202,8 +202,8 @@ final class Segment {
         return (((long) bucket << 16) + buckets - 1) / buckets;
     }
 
-    static long bucketAddress(long word, int bucket) {
-        return address(word) + HEADER_BYTES + (long) bucket * BUCKET_BYTES;
+    static long bucketAddress(long segment, int bucket) {
+        return address(segment) + HEADER_BYTES + (long) bucket * BUCKET_BYTES;
     }
 
     /// Size of all buckets, which are adjacent, in bytes.
@@ -212,22 +212,22 @@ final class Segment {
     }
 
     static boolean isOverflowed(long bucket) {
-        return (Memory.getLong(bucket) & OVERFLOWED) != 0;
+        return (Memory.getLong(bucket) & OVERFLOWED_BIT) != 0;
     }
 
     /// Changes the address of an entry's record.
-    static void exchange(long cell, long record) {
-        Memory.putLong(cell, (Memory.getLong(cell) & ~ADDRESS) | record);
+    static void setEntryRecord(long cell, long record) {
+        Memory.putLong(cell, (Memory.getLong(cell) & ~ADDRESS_MASK) | record);
     }
 
     /// Inserts an entry into its home bucket, or into the next one with room. There must be room.
     ///
     /// A marked bucket is full. Copies of a table pass many of them, because they insert in hash order.
-    static void insert(long word, long tag, long record) {
-        int buckets = buckets(word);
-        int bucket = home(tag, buckets);
+    static void insert(long segment, long tag, long record) {
+        int buckets = bucketCount(segment);
+        int bucket = homeBucket(tag, buckets);
         while (true) {
-            long address = bucketAddress(word, bucket);
+            long address = bucketAddress(segment, bucket);
             if (!isOverflowed(address)) {
                 for (int i = 0; i < BUCKET_BYTES; i += 8) {
                     if (Memory.getLong(address + i) == 0) {
@@ -235,34 +235,34 @@ final class Segment {
                         return;
                     }
                 }
-                Memory.putLong(address, Memory.getLong(address) | OVERFLOWED);
+                Memory.putLong(address, Memory.getLong(address) | OVERFLOWED_BIT);
             }
             bucket = bucket + 1 == buckets ? 0 : bucket + 1;
         }
     }
 
     /// Removes the entry at an address.
-    static void remove(long word, long cell) {
-        int buckets = buckets(word);
-        int bucket = bucketOf(word, cell);
-        int home = home(tagOf(Memory.getLong(cell)), buckets);
-        clear(cell);
-        clearOverflowMarks(word, home, bucket);
-        fill(word, cell);
+    static void remove(long segment, long cell) {
+        int buckets = bucketCount(segment);
+        int bucket = bucketOf(segment, cell);
+        int home = homeBucket(tagOfEntry(Memory.getLong(cell)), buckets);
+        clearCell(cell);
+        clearOverflowMarks(segment, home, bucket);
+        fill(segment, cell);
     }
 
     /// Fills a freed cell with an entry that had overflowed past its bucket, then fills the cell that this entry
     /// leaves, and so on.
-    private static void fill(long word, long cell) {
+    private static void fill(long segment, long cell) {
         long hole = cell;
-        int bucket = bucketOf(word, hole);
-        while (isOverflowed(bucketAddress(word, bucket))) {
-            long from = findOverflowedEntry(word, bucket);
-            long entry = Memory.getLong(from) & ~OVERFLOWED;
-            Memory.putLong(hole, entry | (Memory.getLong(hole) & OVERFLOWED));
-            clear(from);
-            int holeBucket = bucketOf(word, from);
-            clearOverflowMarks(word, bucket, holeBucket);
+        int bucket = bucketOf(segment, hole);
+        while (isOverflowed(bucketAddress(segment, bucket))) {
+            long from = findOverflowedEntry(segment, bucket);
+            long entry = Memory.getLong(from) & ~OVERFLOWED_BIT;
+            Memory.putLong(hole, entry | (Memory.getLong(hole) & OVERFLOWED_BIT));
+            clearCell(from);
+            int holeBucket = bucketOf(segment, from);
+            clearOverflowMarks(segment, bucket, holeBucket);
             hole = from;
             bucket = holeBucket;
         }
@@ -270,29 +270,29 @@ final class Segment {
 
     /// Clears the overflow mark of each bucket from `from` (inclusive) to `to` (exclusive) if no entry overflows past
     /// it any more.
-    private static void clearOverflowMarks(long word, int from, int to) {
-        int buckets = buckets(word);
+    private static void clearOverflowMarks(long segment, int from, int to) {
+        int buckets = bucketCount(segment);
         int bucket = to;
         while (bucket != from) {
             bucket = bucket == 0 ? buckets - 1 : bucket - 1;
-            long address = bucketAddress(word, bucket);
-            if (findOverflowedEntry(word, bucket) == 0) {
-                Memory.putLong(address, Memory.getLong(address) & ~OVERFLOWED);
+            long address = bucketAddress(segment, bucket);
+            if (findOverflowedEntry(segment, bucket) == 0) {
+                Memory.putLong(address, Memory.getLong(address) & ~OVERFLOWED_BIT);
             }
         }
     }
 
     /// The address of the nearest entry that has overflowed past this bucket, or 0.
-    private static long findOverflowedEntry(long word, int passed) {
-        int buckets = buckets(word);
+    private static long findOverflowedEntry(long segment, int passed) {
+        int buckets = bucketCount(segment);
         int bucket = passed;
         for (int distance = 1; distance < buckets; distance++) {
             bucket = bucket + 1 == buckets ? 0 : bucket + 1;
-            long address = bucketAddress(word, bucket);
+            long address = bucketAddress(segment, bucket);
             for (int i = 0; i < BUCKET_BYTES; i += 8) {
                 long entry = Memory.getLong(address + i);
                 if (record(entry) != 0) {
-                    int fromHome = bucket - home(tagOf(entry), buckets);
+                    int fromHome = bucket - homeBucket(tagOfEntry(entry), buckets);
                     if ((fromHome < 0 ? fromHome + buckets : fromHome) >= distance) {
                         return address + i;
                     }
@@ -305,17 +305,17 @@ final class Segment {
         return 0;
     }
 
-    private static int bucketOf(long word, long cell) {
-        return (int) ((cell - bucketAddress(word, 0)) / BUCKET_BYTES);
+    private static int bucketOf(long segment, long cell) {
+        return (int) ((cell - bucketAddress(segment, 0)) / BUCKET_BYTES);
     }
 
-    private static void clear(long cell) {
-        Memory.putLong(cell, Memory.getLong(cell) & OVERFLOWED);
+    private static void clearCell(long cell) {
+        Memory.putLong(cell, Memory.getLong(cell) & OVERFLOWED_BIT);
     }
 
     /// The size of a segment in bytes, computed from its word.
-    static long blockBytes(long word) {
-        return SizeClass.roundUp(bytes(buckets(word)));
+    static long blockBytes(long segment) {
+        return SizeClass.roundUp(bytes(bucketCount(segment)));
     }
 
     private static long bytes(int buckets) {

@@ -12,15 +12,15 @@ final class SegmentScan {
     /// 16 bits for a tag and 22 for a directory, enough for 4 billion records in one table.
     static final int POSITION_BITS = 38;
 
-    private int visited;
+    private int visitedCount;
 
     /// Number of records that were returned since [#begin()].
-    int visited() {
-        return visited;
+    int visitedCount() {
+        return visitedCount;
     }
 
     void begin() {
-        visited = 0;
+        visitedCount = 0;
     }
 
     /// Passes records to the visitor, starting at a position, until `count` or a few more have been passed since
@@ -29,45 +29,48 @@ final class SegmentScan {
     /// @param position returned by the previous step; 0 at first
     /// @param visitor receives the address of a record; returns false if the record does not count
     /// @return the position to continue with, 0 at the end
-    long step(long root, long position, int count, LongPredicate visitor) {
-        long next = stepByHash(root, position << (64 - POSITION_BITS), count, visitor);
+    long scanBatch(long root, long position, int count, LongPredicate visitor) {
+        long next = scanFromHash(root, position << (64 - POSITION_BITS), count, visitor);
         return next >>> (64 - POSITION_BITS);
     }
 
-    private long stepByHash(long root, long from, int count, LongPredicate visitor) {
+    private long scanFromHash(long root, long from, int count, LongPredicate visitor) {
         long position = from;
         do {
-            long word = SegmentedHashTable.at(root, position);
+            long word = SegmentedHashTable.segmentAt(root, position);
             if (word == 0) {
                 return 0;
             }
-            int buckets = Segment.buckets(word);
-            long tag = Segment.tag(word, position);
-            for (int bucket = Segment.home(tag, buckets); bucket < buckets; bucket++) {
-                bucket(word, bucket, tag, visitor);
+            int buckets = Segment.bucketCount(word);
+            long tag = Segment.tagOfHash(word, position);
+            for (int bucket = Segment.homeBucket(tag, buckets); bucket < buckets; bucket++) {
+                visitHomeBucket(word, bucket, tag, visitor);
                 tag = Segment.firstTag(bucket + 1, buckets);
-                if (visited >= count && bucket + 1 < buckets) {
-                    return Segment.position(word, tag);
+                if (visitedCount >= count && bucket + 1 < buckets) {
+                    return Segment.positionOfTag(word, tag);
                 }
             }
-            position = Segment.end(word);
-        } while (position != 0 && visited < count);
+            position = Segment.endPosition(word);
+        } while (position != 0 && visitedCount < count);
         return position;
     }
 
     /// Visits the records that have this home bucket and a tag of at least `fromTag`. Some of them may be stored in
     /// later buckets.
-    private void bucket(long word, int home, long fromTag, LongPredicate visitor) {
-        int buckets = Segment.buckets(word);
-        int bucket = home;
+    private void visitHomeBucket(long word, int homeBucket, long fromTag, LongPredicate visitor) {
+        int buckets = Segment.bucketCount(word);
+        int bucket = homeBucket;
         for (int left = buckets; left > 0; left--) {
             long address = Segment.bucketAddress(word, bucket);
             for (int i = 0; i < Segment.BUCKET_BYTES; i += 8) {
                 long entry = Memory.getLong(address + i);
                 long record = Segment.record(entry);
-                long tag = Segment.tagOf(entry);
-                if (record != 0 && tag >= fromTag && Segment.home(tag, buckets) == home && visitor.test(record)) {
-                    visited++;
+                long tag = Segment.tagOfEntry(entry);
+                if (record != 0
+                        && tag >= fromTag
+                        && Segment.homeBucket(tag, buckets) == homeBucket
+                        && visitor.test(record)) {
+                    visitedCount++;
                 }
             }
             if (!Segment.isOverflowed(address)) {

@@ -18,23 +18,23 @@ import java.util.function.LongUnaryOperator;
 /// The caller stores the root, and must update it from [#root()] after each change. Used by one thread at a time.
 final class SegmentedHashTable {
     private final SlabCache cache;
-    private final LongUnaryOperator hashOf;
+    private final LongUnaryOperator recordHasher;
     private final long[] entries = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
     private final long[] hashes = new long[entries.length];
     private long root;
-    private int firstRecords = 1;
+    private int initialCapacity = 1;
 
-    /// @param hashOf returns the hash of a record, from its address
-    SegmentedHashTable(SlabCache cache, LongUnaryOperator hashOf) {
+    /// @param recordHasher returns the hash of a record, from its address
+    SegmentedHashTable(SlabCache cache, LongUnaryOperator recordHasher) {
         this.cache = cache;
-        this.hashOf = hashOf;
+        this.recordHasher = recordHasher;
     }
 
     /// Sets the initial capacity of new tables, in records.
     ///
     /// @param records at least 1; limited to the size of a segment
-    void expect(int records) {
-        firstRecords = Math.min(records, Segment.capacity(Segment.BUCKETS_MAX));
+    void setInitialCapacity(int records) {
+        initialCapacity = Math.min(records, Segment.capacity(Segment.BUCKETS_MAX));
     }
 
     /// The root of the table after the last change.
@@ -43,8 +43,8 @@ final class SegmentedHashTable {
     }
 
     /// The segment that contains a hash position; 0 if the table is empty.
-    static long at(long root, long position) {
-        return Directory.is(root) ? Memory.getLong(Directory.cell(root, position)) : root;
+    static long segmentAt(long root, long position) {
+        return Directory.isDirectory(root) ? Memory.getLong(Directory.entryAddress(root, position)) : root;
     }
 
     /// The segment for a hash, with room for one more record.
@@ -53,12 +53,12 @@ final class SegmentedHashTable {
     long segmentWithRoom(long root, long hash, long version) {
         this.root = root;
         if (root == 0) {
-            this.root = Segment.create(cache, Segment.bucketsFor(firstRecords), 0, 0, version);
+            this.root = Segment.create(cache, Segment.bucketsFor(initialCapacity), 0, 0, version);
             return this.root;
         }
         while (true) {
-            long word = at(this.root, hash);
-            int buckets = Segment.buckets(word);
+            long word = segmentAt(this.root, hash);
+            int buckets = Segment.bucketCount(word);
             int count = Segment.count(word);
             if (count < Segment.capacity(buckets)) {
                 return word;
@@ -71,44 +71,45 @@ final class SegmentedHashTable {
     }
 
     /// Returns the same segment, or a smaller one that replaces it if it has few records left.
-    long shrink(long root, long segment) {
+    long shrinkIfSparse(long root, long segment) {
         this.root = root;
         int count = Segment.count(segment);
         int buckets = Segment.bucketsFor(count + (count >>> 2));
-        return buckets < Segment.buckets(segment) >>> 1 ? rebuild(segment, buckets) : segment;
+        return buckets < Segment.bucketCount(segment) >>> 1 ? rebuild(segment, buckets) : segment;
     }
 
     /// Copies a segment to one with another number of buckets, and frees the old one.
     private long rebuild(long word, int buckets) {
-        long rebuilt = Segment.create(cache, buckets, Segment.depth(word), Segment.prefix(word), Segment.version(word));
+        long rebuilt = Segment.create(
+                cache, buckets, Segment.depth(word), Segment.hashPrefix(word), Segment.snapshotVersion(word));
         long first = Segment.bucketAddress(word, 0);
-        long end = first + Segment.bucketBytes(Segment.buckets(word));
+        long end = first + Segment.bucketBytes(Segment.bucketCount(word));
         for (long at = first; at < end; at += 8) {
             long entry = Memory.getLong(at);
             if (Segment.record(entry) != 0) {
-                Segment.insert(rebuilt, Segment.tagOf(entry), Segment.record(entry));
+                Segment.insert(rebuilt, Segment.tagOfEntry(entry), Segment.record(entry));
             }
         }
-        Segment.setMarked(rebuilt, Segment.marked(word));
+        Segment.setPartialSnapshotVersion(rebuilt, Segment.partialSnapshotVersion(word));
         Segment.setCount(rebuilt, Segment.count(word));
         Segment.inheritExpiry(rebuilt, word);
-        install(rebuilt);
+        installSegment(rebuilt);
         Segment.free(cache, word);
         return rebuilt;
     }
 
     /// Splits a segment in two, by one more bit of the hash. The directory is created or doubled if needed.
     private void split(long word) {
-        int count = collect(word, entries);
+        int count = collectEntries(word, entries);
         int depth = Segment.depth(word);
         int high = 0;
         for (int i = 0; i < count; i++) {
-            long hash = hashOf.applyAsLong(Segment.record(entries[i]));
+            long hash = recordHasher.applyAsLong(Segment.record(entries[i]));
             hashes[i] = hash;
             high += (int) ((hash << depth) >>> 63);
         }
-        long prefix = Segment.prefix(word);
-        long version = Segment.version(word);
+        long prefix = Segment.hashPrefix(word);
+        long version = Segment.snapshotVersion(word);
         int lowBuckets = Segment.bucketsFor(count - high + 1);
         int highBuckets = Segment.bucketsFor(high + 1);
         long lowWord = Segment.create(cache, Math.min(lowBuckets, Segment.BUCKETS_MAX), depth + 1, prefix, version);
@@ -117,25 +118,25 @@ final class SegmentedHashTable {
                 Segment.create(cache, Math.min(highBuckets, Segment.BUCKETS_MAX), depth + 1, highPrefix, version);
         for (int i = 0; i < count; i++) {
             long half = (hashes[i] << depth) < 0 ? highWord : lowWord;
-            Segment.insert(half, Segment.tag(half, hashes[i]), Segment.record(entries[i]));
+            Segment.insert(half, Segment.tagOfHash(half, hashes[i]), Segment.record(entries[i]));
         }
-        Segment.setMarked(lowWord, Segment.marked(word));
-        Segment.setMarked(highWord, Segment.marked(word));
+        Segment.setPartialSnapshotVersion(lowWord, Segment.partialSnapshotVersion(word));
+        Segment.setPartialSnapshotVersion(highWord, Segment.partialSnapshotVersion(word));
         Segment.setCount(lowWord, count - high);
         Segment.setCount(highWord, high);
         Segment.inheritExpiry(lowWord, word);
         Segment.inheritExpiry(highWord, word);
         Segment.free(cache, word);
 
-        if (!Directory.is(root)) {
+        if (!Directory.isDirectory(root)) {
             root = Directory.create(cache, lowWord, highWord);
             return;
         }
         if (Directory.depth(root) == depth) {
-            root = Directory.doubled(cache, root);
+            root = Directory.doubleSize(cache, root);
         }
-        Directory.put(root, lowWord);
-        Directory.put(root, highWord);
+        Directory.putSegment(root, lowWord);
+        Directory.putSegment(root, highWord);
     }
 
     /// Moves the segments and the directory out of regions that are being emptied, starting at a position. Passes
@@ -145,17 +146,17 @@ final class SegmentedHashTable {
     /// @param position hash position; 0 at first
     /// @return the position to continue with, 0 at the end
     long move(BlockMover mover, long root, long position, int count, LongConsumer cells) {
-        this.root = position == 0 && Directory.is(root) ? Directory.move(mover, root) : root;
-        long word = at(this.root, position);
-        if (position == Segment.prefix(word)) {
+        this.root = position == 0 && Directory.isDirectory(root) ? Directory.move(mover, root) : root;
+        long word = segmentAt(this.root, position);
+        if (position == Segment.hashPrefix(word)) {
             word = Segment.move(mover, word);
-            install(word);
+            installSegment(word);
         }
         long end = mover.checkedCount() + count;
-        int buckets = Segment.buckets(word);
-        for (int bucket = Segment.home(Segment.tag(word, position), buckets); bucket < buckets; bucket++) {
+        int buckets = Segment.bucketCount(word);
+        for (int bucket = Segment.homeBucket(Segment.tagOfHash(word, position), buckets); bucket < buckets; bucket++) {
             if (mover.checkedCount() >= end) {
-                return Segment.position(word, Segment.firstTag(bucket, buckets));
+                return Segment.positionOfTag(word, Segment.firstTag(bucket, buckets));
             }
             long first = Segment.bucketAddress(word, bucket);
             for (long cell = first; cell < first + Segment.BUCKET_BYTES; cell += 8) {
@@ -164,25 +165,25 @@ final class SegmentedHashTable {
                 }
             }
         }
-        return Segment.end(word);
+        return Segment.endPosition(word);
     }
 
     /// Replaces the segment with the same prefix.
-    private void install(long word) {
-        if (Directory.is(root)) {
-            Directory.put(root, word);
+    private void installSegment(long word) {
+        if (Directory.isDirectory(root)) {
+            Directory.putSegment(root, word);
         } else {
             root = word;
         }
     }
 
     /// Copies a segment's entries into `entries`, without their marks, and returns how many there are.
-    static int collect(long word, long[] entries) {
+    static int collectEntries(long word, long[] entries) {
         int count = 0;
         long first = Segment.bucketAddress(word, 0);
-        long end = first + Segment.bucketBytes(Segment.buckets(word));
+        long end = first + Segment.bucketBytes(Segment.bucketCount(word));
         for (long at = first; at < end; at += 8) {
-            long entry = Memory.getLong(at) & ~Segment.OVERFLOWED;
+            long entry = Memory.getLong(at) & ~Segment.OVERFLOWED_BIT;
             if (Segment.record(entry) != 0) {
                 entries[count++] = entry;
             }
@@ -193,15 +194,15 @@ final class SegmentedHashTable {
     /// Picks a random cell of the table and returns its record, or 0 if the cell is empty. Picking among all cells
     /// makes keys in full and in nearly empty buckets equally likely. The table must have records.
     static long randomRecord(long root, SplittableRandom random) {
-        long word = at(root, random.nextLong());
-        int index = random.nextInt(Segment.buckets(word) * Segment.ENTRIES);
+        long word = segmentAt(root, random.nextLong());
+        int index = random.nextInt(Segment.bucketCount(word) * Segment.ENTRIES_PER_BUCKET);
         return Segment.record(Memory.getLong(Segment.bucketAddress(word, 0) + index * 8L));
     }
 
     /// Passes the address of every record to the consumer, in no particular order. Records may be freed meanwhile, but
     /// the table must not change.
-    static void forEach(long root, LongConsumer records) {
-        forEachSegment(root, segment -> Segment.forEach(segment, records));
+    static void forEachRecord(long root, LongConsumer records) {
+        forEachSegment(root, segment -> Segment.forEachRecord(segment, records));
     }
 
     static void forEachSegment(long root, LongConsumer segments) {
@@ -210,9 +211,9 @@ final class SegmentedHashTable {
         }
         long position = 0;
         do {
-            long segment = at(root, position);
+            long segment = segmentAt(root, position);
             segments.accept(segment);
-            position = Segment.end(segment);
+            position = Segment.endPosition(segment);
         } while (position != 0);
     }
 
@@ -223,11 +224,11 @@ final class SegmentedHashTable {
         }
         long position = 0;
         do {
-            long segment = at(root, position);
-            position = Segment.end(segment);
+            long segment = segmentAt(root, position);
+            position = Segment.endPosition(segment);
             Segment.free(cache, segment);
         } while (position != 0);
-        if (Directory.is(root)) {
+        if (Directory.isDirectory(root)) {
             Directory.free(cache, root);
         }
     }

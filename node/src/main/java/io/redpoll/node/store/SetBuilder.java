@@ -8,7 +8,7 @@ import io.redpoll.platform.bytes.Slice;
 ///
 /// Used by one thread. Call [#begin()] first, and always close it, because its members use off-heap memory.
 public final class SetBuilder implements AutoCloseable {
-    private static final int TABLE = Encoding.kind(Type.SET, Encoding.TABLE);
+    private static final int TABLE_KIND = Encoding.kind(Type.SET, Encoding.TABLE);
 
     /// A larger result is not packed, because no memory is reserved for a second copy.
     private static final int COPIED_BYTES_MAX = 1 << 20;
@@ -19,8 +19,8 @@ public final class SetBuilder implements AutoCloseable {
     private final MemberTable members;
     private final Sets sets;
     private final ElementIterator elements = new ElementIterator();
-    private long home;
-    private long nameBytes;
+    private long header;
+    private long memberBytes;
 
     /// @param sets stores a small result
     SetBuilder(RecordAccess access, SegmentedHashTable segments, Sets sets) {
@@ -32,9 +32,9 @@ public final class SetBuilder implements AutoCloseable {
     }
 
     public SetBuilder begin() {
-        nameBytes = 0;
-        home = cache.allocate(MemberTable.HOME_BYTES);
-        members.create(home);
+        memberBytes = 0;
+        header = cache.allocate(MemberTable.HEADER_BYTES);
+        members.create(header);
         return this;
     }
 
@@ -43,14 +43,14 @@ public final class SetBuilder implements AutoCloseable {
         if (has(name)) {
             return false;
         }
-        access.building(name.length(), 0);
-        nameBytes += name.length();
+        access.beforeResultGrows(name.length(), 0);
+        memberBytes += name.length();
         members.add(name, 0, 0);
         return true;
     }
 
     /// Like [#add(Slice)], but always returns true, for callers that never stop early.
-    public boolean gather(Slice name) {
+    public boolean addAndContinue(Slice name) {
         add(name);
         return true;
     }
@@ -60,9 +60,9 @@ public final class SetBuilder implements AutoCloseable {
     }
 
     public void clear() {
-        MemberTable.free(cache, home);
-        members.create(home);
-        nameBytes = 0;
+        MemberTable.free(cache, header);
+        members.create(header);
+        memberBytes = 0;
     }
 
     public int count() {
@@ -71,14 +71,14 @@ public final class SetBuilder implements AutoCloseable {
 
     /// Iterates over all members, in no order.
     public ElementIterator elements() {
-        return elements.open(TABLE, home);
+        return elements.open(TABLE_KIND, header);
     }
 
     /// Frees the memory, unless a key owns it now.
     @Override
     public void close() {
-        MemberTable.free(cache, home);
-        cache.free(home, MemberTable.HOME_BYTES);
+        MemberTable.free(cache, header);
+        cache.free(header, MemberTable.HEADER_BYTES);
     }
 
     /// Stores the set at a key and replaces any value there; an empty set deletes the key.
@@ -86,11 +86,11 @@ public final class SetBuilder implements AutoCloseable {
     /// @param event reported if there are members
     public void storeAt(Slice key, Event event) {
         int count = members.count();
-        long before = access.claim(key);
+        long before = access.findForWrite(key);
         int usageMark = before == 0 ? access.usageMark() : KeyRecord.usageMark(before);
         if (before != 0 && count > 0) {
-            access.overwriting(key, before, Type.SET);
-            access.replacing();
+            access.reportOverwrite(key, before, Type.SET);
+            access.markNextKeyAsReplacement();
         }
         if (before != 0) {
             table.remove();
@@ -98,22 +98,22 @@ public final class SetBuilder implements AutoCloseable {
         if (count > 0) {
             store(key);
             KeyRecord.setUsageMark(table.find(key), usageMark);
-            access.changed(key, event);
+            access.reportChange(key, event);
         } else if (before != 0) {
-            access.changed(key, Event.DEL);
+            access.reportChange(key, Event.DEL);
         }
     }
 
     /// Stores a large set as it is, and a small one member by member, so that it can be packed.
     private void store(Slice key) {
-        if (sets.isLarge(members.count()) || nameBytes > COPIED_BYTES_MAX) {
+        if (sets.needsTable(members.count()) || memberBytes > COPIED_BYTES_MAX) {
             table.find(key);
-            table.create(key, TABLE, MemberTable.HOME_BYTES, Strings.NO_EXPIRY);
-            Memory.copy(home, KeyRecord.valueAddress(table.find(key)), MemberTable.HOME_BYTES);
-            members.create(home);
+            table.create(key, TABLE_KIND, MemberTable.HEADER_BYTES, Strings.NO_EXPIRY);
+            Memory.copy(header, KeyRecord.valueAddress(table.find(key)), MemberTable.HEADER_BYTES);
+            members.create(header);
             return;
         }
-        sets.claim(key);
+        sets.openForWrite(key);
         for (var all = elements(); all.next(); ) {
             sets.add(all.name());
         }

@@ -21,18 +21,18 @@ final class SetType implements ValueType {
     }
 
     @Override
-    public long extent(int encoding, long value) {
+    public long estimateElements(int encoding, long value) {
         return MemberTable.count(value);
     }
 
     @Override
-    public long blocks(int encoding, long value) {
+    public long estimateBlocks(int encoding, long value) {
         return MemberTable.count(value);
     }
 
     @Override
-    public long bytes(int encoding, long value, long samples) {
-        return MemberTable.bytes(value, samples);
+    public long externalBytes(int encoding, long value, long samples) {
+        return MemberTable.estimateBytes(value, samples);
     }
 
     @Override

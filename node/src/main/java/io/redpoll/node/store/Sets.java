@@ -12,16 +12,16 @@ import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 
 /// Sets: unordered collections of unique members. One is opened at a time: [#open(Slice)] opens it for reading,
-/// [#claim(Slice)] for changes. The other methods apply to the opened one. SMOVE takes a second view
+/// [#openForWrite(Slice)] for changes. The other methods apply to the opened one. SMOVE takes a second view
 /// ([Access#otherSets()]); commands that read several sets side by side use [ScoredSources].
 ///
 /// A small set of whole numbers, or of short members, is packed in the key's record; a larger one has a table with a
 /// record for each member. Used by one thread, with the slot of the opened key locked. Arguments may point to the
 /// memory of another set, but not of this one.
 public final class Sets {
-    private static final int NUMBERS = Encoding.kind(Type.SET, Encoding.INTSET);
-    private static final int PACKED = Encoding.kind(Type.SET, Encoding.LISTPACK);
-    private static final int TABLE = Encoding.kind(Type.SET, Encoding.TABLE);
+    private static final int INTSET_KIND = Encoding.kind(Type.SET, Encoding.INTSET);
+    private static final int LISTPACK_KIND = Encoding.kind(Type.SET, Encoding.LISTPACK);
+    private static final int TABLE_KIND = Encoding.kind(Type.SET, Encoding.TABLE);
 
     private final RecordAccess access;
     private final KeyTable table;
@@ -37,7 +37,7 @@ public final class Sets {
     private Slice key = new Slice();
     private long record;
     private int kind;
-    private int changes;
+    private int changeCount;
     private boolean isCleared;
 
     Sets(RecordAccess access, SegmentedHashTable segments) {
@@ -55,13 +55,14 @@ public final class Sets {
         return open(newKey, access.read(newKey, Type.SET));
     }
 
-    /// Opens the set at a key for changes; the key need not exist. Afterwards, [#changed(Event)] reports the changes.
+    /// Opens the set at a key for changes; the key need not exist. Afterwards, [#finishChanges(Event)] reports the
+    /// changes.
     ///
     /// @throws WrongTypeException if the key has another type
-    public boolean claim(Slice newKey) {
-        changes = 0;
+    public boolean openForWrite(Slice newKey) {
+        changeCount = 0;
         isCleared = false;
-        return open(newKey, access.claim(newKey, Type.SET));
+        return open(newKey, access.findForWrite(newKey, Type.SET));
     }
 
     private boolean open(Slice newKey, long found) {
@@ -78,12 +79,12 @@ public final class Sets {
     private void setRecord(long found) {
         record = found;
         kind = KeyRecord.kind(found);
-        if (kind == TABLE) {
+        if (kind == TABLE_KIND) {
             members.open(KeyRecord.valueAddress(found));
         }
     }
 
-    private long value() {
+    private long valueAddress() {
         return KeyRecord.valueAddress(record);
     }
 
@@ -92,34 +93,38 @@ public final class Sets {
         if (record == 0) {
             return 0;
         }
-        if (kind == TABLE) {
+        if (kind == TABLE_KIND) {
             return members.count();
         }
-        return kind == NUMBERS ? Intset.count(value()) : Listpack.count(value());
+        return kind == INTSET_KIND ? Intset.count(valueAddress()) : Listpack.count(valueAddress());
     }
 
     public boolean has(Slice name) {
         if (record == 0) {
             return false;
         }
-        if (kind == TABLE) {
+        if (kind == TABLE_KIND) {
             return members.find(name) != 0;
         }
-        return kind == NUMBERS ? name.isLong() && Intset.has(value(), name.toLong()) : search.find(value(), name) != 0;
+        return kind == INTSET_KIND
+                ? name.isLong() && Intset.has(valueAddress(), name.toLong())
+                : search.find(valueAddress(), name) != 0;
     }
 
     /// Iterates over all members, in no order.
     public ElementIterator elements() {
-        return elements.open(KeyRecord.kind(record), value());
+        return elements.open(KeyRecord.kind(record), valueAddress());
     }
 
     /// A random member; all are about equally likely. Valid until the next call. The set must have members.
-    public Slice random() {
-        if (kind == TABLE) {
-            return MemberRecord.name(members.random(), member);
+    public Slice randomMember() {
+        if (kind == TABLE_KIND) {
+            return MemberRecord.name(members.randomRecord(), member);
         }
         int index = random.nextInt(count());
-        return kind == NUMBERS ? text.number(Intset.at(value(), index)) : text.of(Listpack.seek(value(), index));
+        return kind == INTSET_KIND
+                ? text.ofNumber(Intset.at(valueAddress(), index))
+                : text.of(Listpack.seek(valueAddress(), index));
     }
 
     /// Passes about `count` members to the visitor, possibly a few more, starting at a cursor. Returns the next cursor;
@@ -128,7 +133,7 @@ public final class Sets {
         if (record == 0) {
             return 0;
         }
-        if (kind != TABLE) {
+        if (kind != TABLE_KIND) {
             for (var all = elements(); all.next(); ) {
                 visitor.accept(all.name());
             }
@@ -149,68 +154,68 @@ public final class Sets {
         if (has(name)) {
             return false;
         }
-        changes++;
-        if (kind == NUMBERS && !fitsNumbers(name)) {
-            convert(fitsPacked(name) ? PACKED : TABLE);
-        } else if (kind == PACKED && !fitsPacked(name)) {
-            convert(TABLE);
+        changeCount++;
+        if (kind == INTSET_KIND && !fitsIntset(name)) {
+            convertEncoding(fitsListpack(name) ? LISTPACK_KIND : TABLE_KIND);
+        } else if (kind == LISTPACK_KIND && !fitsListpack(name)) {
+            convertEncoding(TABLE_KIND);
         }
         insert(name);
         return true;
     }
 
     private void create(Slice first) {
-        int newKind = first.isLong() && access.encodings().setIntegersMax() > 0 ? NUMBERS : PACKED;
-        int bytes = newKind == NUMBERS ? Intset.emptyBytes() : Listpack.EMPTY_BYTES;
+        int newKind = first.isLong() && access.encodings().setIntegersMax() > 0 ? INTSET_KIND : LISTPACK_KIND;
+        int bytes = newKind == INTSET_KIND ? Intset.emptyBytes() : Listpack.EMPTY_BYTES;
         table.create(key, newKind, bytes, Strings.NO_EXPIRY);
         setRecord(table.find(key));
-        if (kind == NUMBERS) {
-            Intset.create(value());
+        if (kind == INTSET_KIND) {
+            Intset.create(valueAddress());
         } else {
-            Listpack.create(value());
+            Listpack.create(valueAddress());
         }
     }
 
     /// Whether a set with this many members always needs a table.
-    boolean isLarge(int members) {
+    boolean needsTable(int memberCount) {
         var limits = access.encodings();
-        return members > limits.setIntegersMax() && members > limits.setEntriesMax();
+        return memberCount > limits.setIntegersMax() && memberCount > limits.setEntriesMax();
     }
 
-    private boolean fitsNumbers(Slice name) {
+    private boolean fitsIntset(Slice name) {
         return name.isLong()
                 && count() < access.encodings().setIntegersMax()
-                && Intset.bytesWith(value(), name.toLong()) <= Listpack.BYTES_MAX;
+                && Intset.bytesAfterAdding(valueAddress(), name.toLong()) <= Listpack.BYTES_MAX;
     }
 
     /// Whether the set can be packed with one more member. An intset can become a listpack only if the size limit for
     /// members allows the text of any `long`.
-    private boolean fitsPacked(Slice name) {
+    private boolean fitsListpack(Slice name) {
         var limits = access.encodings();
         return count() < limits.setEntriesMax()
                 && name.length() <= limits.setValueBytesMax()
-                && (kind != NUMBERS || limits.setValueBytesMax() >= Numbers.LONG_LENGTH_MAX)
-                && Listpack.mayGrow(packedBytes(), name.length(), 1);
+                && (kind != INTSET_KIND || limits.setValueBytesMax() >= Numbers.LONG_LENGTH_MAX)
+                && Listpack.canGrow(listpackBytesMax(), name.length(), 1);
     }
 
     /// An upper limit for the size of the members in a packed block.
-    private long packedBytes() {
-        return kind == NUMBERS
+    private long listpackBytesMax() {
+        return kind == INTSET_KIND
                 ? Listpack.EMPTY_BYTES + (long) Listpack.ENTRY_OVERHEAD_MAX * count()
-                : Listpack.bytes(value());
+                : Listpack.bytes(valueAddress());
     }
 
     /// Adds a member that is not in the set.
     private void insert(Slice name) {
-        if (kind == TABLE) {
+        if (kind == TABLE_KIND) {
             members.add(name, 0, 0);
-        } else if (kind == NUMBERS) {
-            resize(Intset.bytesWith(value(), name.toLong()));
-            Intset.add(value(), name.toLong());
+        } else if (kind == INTSET_KIND) {
+            resize(Intset.bytesAfterAdding(valueAddress(), name.toLong()));
+            Intset.add(valueAddress(), name.toLong());
         } else {
-            resize(Listpack.bytes(value()) + Listpack.entryBytes(name));
-            Listpack.insert(value(), Listpack.end(value()), name);
-            search.added(name);
+            resize(Listpack.bytes(valueAddress()) + Listpack.entryBytes(name));
+            Listpack.insert(valueAddress(), Listpack.end(valueAddress()), name);
+            search.onNameAdded(name);
         }
     }
 
@@ -218,17 +223,17 @@ public final class Sets {
         record = table.resize(record, bytes, false);
     }
 
-    private void convert(int newKind) {
+    private void convertEncoding(int newKind) {
         int before = kind;
         int bytes = KeyRecord.valueLength(record);
         long copy = cache.allocate(bytes);
-        Memory.copy(value(), copy, bytes);
-        int newBytes = newKind == TABLE ? MemberTable.HOME_BYTES : Listpack.EMPTY_BYTES;
+        Memory.copy(valueAddress(), copy, bytes);
+        int newBytes = newKind == TABLE_KIND ? MemberTable.HEADER_BYTES : Listpack.EMPTY_BYTES;
         setRecord(table.replace(record, key, newKind, newBytes, KeyRecord.expiresAt(record)));
-        if (kind == TABLE) {
-            members.create(value());
+        if (kind == TABLE_KIND) {
+            members.create(valueAddress());
         } else {
-            Listpack.create(value());
+            Listpack.create(valueAddress());
         }
         for (var all = elements.open(before, copy); all.next(); ) {
             insert(all.name());
@@ -241,33 +246,33 @@ public final class Sets {
         if (!has(name)) {
             return false;
         }
-        changes++;
-        if (kind == TABLE) {
+        changeCount++;
+        if (kind == TABLE_KIND) {
             // has() has already located the member.
             members.remove();
-        } else if (kind == NUMBERS) {
-            Intset.removeAt(value(), Intset.find(value(), name.toLong()));
-            resize(Intset.bytes(value()));
+        } else if (kind == INTSET_KIND) {
+            Intset.removeAt(valueAddress(), Intset.binarySearch(valueAddress(), name.toLong()));
+            resize(Intset.bytes(valueAddress()));
         } else {
-            Listpack.remove(value(), search.find(value(), name), 1);
-            resize(Listpack.bytes(value()));
+            Listpack.remove(valueAddress(), search.find(valueAddress(), name), 1);
+            resize(Listpack.bytes(valueAddress()));
         }
         return true;
     }
 
     /// Removes all members of the current set.
     public void clear() {
-        changes += count();
+        changeCount += count();
         isCleared = true;
     }
 
-    /// Reports all changes since [#claim(Slice)] as one event, and removes the key if the set is now empty.
+    /// Reports all changes since [#openForWrite(Slice)] as one event, and removes the key if the set is now empty.
     /// Does nothing if nothing was changed.
-    public void changed(Event event) {
-        if (changes == 0) {
+    public void finishChanges(Event event) {
+        if (changeCount == 0) {
             return;
         }
-        access.changed(key, event);
+        access.reportChange(key, event);
         if (isCleared || count() == 0) {
             table.find(key);
             table.remove();

@@ -8,40 +8,40 @@ import org.jspecify.annotations.Nullable;
 /// A counter for each slot of a [Database], in the heap or outside it. It may be read without a lock,
 /// so each reading method loads the reference to the array only once.
 final class SlotCounts {
-    private int @Nullable [] array;
+    private int @Nullable [] heapCounts;
 
     /// Used if there is no array.
-    private LazyPages pages = new LazyPages();
+    private LazyPages offHeapCounts = new LazyPages();
 
     SlotCounts(boolean isInHeap) {
-        array = isInHeap ? new int[HashSlot.COUNT] : null;
+        heapCounts = isInHeap ? new int[HashSlot.COUNT] : null;
     }
 
     int get(int slot) {
-        var values = array;
-        return values != null ? values[slot] : pages.getInt((long) Integer.BYTES * slot);
+        var values = heapCounts;
+        return values != null ? values[slot] : offHeapCounts.getInt((long) Integer.BYTES * slot);
     }
 
     void set(int slot, int count) {
-        if (array != null) {
-            array[slot] = count;
+        if (heapCounts != null) {
+            heapCounts[slot] = count;
         } else {
-            pages.putInt((long) Integer.BYTES * slot, count);
+            offHeapCounts.putInt((long) Integer.BYTES * slot, count);
         }
     }
 
-    void add(int slot, int more) {
-        set(slot, get(slot) + more);
+    void add(int slot, int delta) {
+        set(slot, get(slot) + delta);
     }
 
     long sum() {
         long sum = 0;
-        var values = array;
+        var values = heapCounts;
         if (values != null) {
             for (int count : values) {
                 sum += count;
             }
-        } else if (!pages.isUnused()) {
+        } else if (!offHeapCounts.isUnused()) {
             for (int slot = 0; slot < HashSlot.COUNT; slot++) {
                 sum += get(slot);
             }
@@ -51,20 +51,20 @@ final class SlotCounts {
 
     /// @param mayUseHeap if false, the values are kept outside the heap from now on
     void clear(boolean mayUseHeap) {
-        array = mayUseHeap ? array : null;
-        if (array != null) {
-            Arrays.fill(array, 0);
+        heapCounts = mayUseHeap ? heapCounts : null;
+        if (heapCounts != null) {
+            Arrays.fill(heapCounts, 0);
         }
-        pages.clear();
+        offHeapCounts.clear();
     }
 
     /// Swaps the memory of both sides. A copy would make pages resident that are swapped out.
-    void exchange(SlotCounts other) {
-        var ownArray = array;
-        var ownPages = pages;
-        array = other.array;
-        pages = other.pages;
-        other.array = ownArray;
-        other.pages = ownPages;
+    void swapWith(SlotCounts other) {
+        var ownArray = heapCounts;
+        var ownPages = offHeapCounts;
+        heapCounts = other.heapCounts;
+        offHeapCounts = other.offHeapCounts;
+        other.heapCounts = ownArray;
+        other.offHeapCounts = ownPages;
     }
 }

@@ -19,27 +19,27 @@ import java.util.function.BooleanSupplier;
 /// held for longer, its holder has usually been suspended by the system, so a wake-up would not be faster either. The
 /// disadvantages: locks are not granted in the order of arrival, and a thread may sleep up to [#SLEEP_NS_MAX] too long.
 public final class SlotLocks {
-    private static final VarHandle WORD = MethodHandles.arrayElementVarHandle(int[].class);
+    private static final VarHandle LOCK_WORD = MethodHandles.arrayElementVarHandle(int[].class);
     private static final int FREE = 0;
     private static final int HELD = 1;
     private static final int HELD_FOR_LONG = 2;
 
-    private static final int SPINS = 256;
+    private static final int SPINS_BEFORE_SLEEP = 256;
     private static final long SLEEP_NS_MIN = 2_000;
     private static final long SLEEP_NS_MAX = 100_000;
     private static final int SLEEPS_FOR_OUT_OF_ORDER_WAITERS = 2;
-    private static final long PASS_STEP_NS = 10_000_000;
+    private static final long RELEASE_WAIT_STEP_NS = 10_000_000;
     private static final long OUT_OF_ORDER_STEP_NS = 10_000_000;
 
     /// How long a thread that already holds locks waits for another one before it releases them all and retries.
     /// This keeps a lock that is held for a long time from blocking other slots. The wait is doubled on each retry,
     /// because otherwise several slow commands could keep the thread from ever getting all its locks.
-    public static final long PATIENCE_NS = 100_000;
+    public static final long FIRST_LOCK_TIMEOUT_NS = 100_000;
 
-    private final int[] words;
+    private final int[] lockWords;
 
     /// The value that this object writes into a lock's word when it takes the lock.
-    private final int held;
+    private final int heldState;
 
     /// How many threads are waiting in [#tryLockOutOfOrder(int, long)]: they need another lock, but cannot release the
     /// ones that they hold.
@@ -54,21 +54,21 @@ public final class SlotLocks {
         this(new int[count], HELD, new AtomicInteger());
     }
 
-    private SlotLocks(int[] words, int held, AtomicInteger outOfOrderWaiters) {
-        this.words = words;
-        this.held = held;
+    private SlotLocks(int[] lockWords, int heldState, AtomicInteger outOfOrderWaiters) {
+        this.lockWords = lockWords;
+        this.heldState = heldState;
         this.outOfOrderWaiters = outOfOrderWaiters;
     }
 
     /// Returns a view of the same locks for a thread that may hold them for a long time. Other threads can [detect
     /// this][#isHeldForLong(int)], and need not wait.
     public SlotLocks forLongCommands() {
-        return new SlotLocks(words, HELD_FOR_LONG, outOfOrderWaiters);
+        return new SlotLocks(lockWords, HELD_FOR_LONG, outOfOrderWaiters);
     }
 
     public void lock(int slot) {
-        if (!WORD.compareAndSet(words, slot, FREE, held)) {
-            await(slot, Long.MAX_VALUE);
+        if (!LOCK_WORD.compareAndSet(lockWords, slot, FREE, heldState)) {
+            spinAndSleepToLock(slot, Long.MAX_VALUE);
         }
     }
 
@@ -76,65 +76,65 @@ public final class SlotLocks {
     ///
     /// @return whether the lock was taken
     public boolean tryLock(int slot, long waitNs) {
-        return WORD.compareAndSet(words, slot, FREE, held) || await(slot, waitNs);
+        return LOCK_WORD.compareAndSet(lockWords, slot, FREE, heldState) || spinAndSleepToLock(slot, waitNs);
     }
 
     public boolean tryLock(int slot) {
-        return WORD.compareAndSet(words, slot, FREE, held);
+        return LOCK_WORD.compareAndSet(lockWords, slot, FREE, heldState);
     }
 
     /// Marks a lock that the caller holds as [held for long][#isHeldForLong(int)].
-    public void keepForLong(int slot) {
-        assert words[slot] != FREE : "slot " + slot + " is not locked";
-        WORD.setRelease(words, slot, HELD_FOR_LONG);
+    public void markHeldForLong(int slot) {
+        assert lockWords[slot] != FREE : "slot " + slot + " is not locked";
+        LOCK_WORD.setRelease(lockWords, slot, HELD_FOR_LONG);
     }
 
-    /// Undoes [#keepForLong(int)].
-    void keepBriefly(int slot) {
-        WORD.setRelease(words, slot, HELD);
+    /// Undoes [#markHeldForLong(int)].
+    void markHeldBriefly(int slot) {
+        LOCK_WORD.setRelease(lockWords, slot, HELD);
     }
 
     public void unlock(int slot) {
-        assert words[slot] != FREE : "slot " + slot + " is not locked";
-        WORD.setRelease(words, slot, FREE);
+        assert lockWords[slot] != FREE : "slot " + slot + " is not locked";
+        LOCK_WORD.setRelease(lockWords, slot, FREE);
     }
 
     /// Takes every lock, in ascending order. Afterwards, no other thread reads or writes the keyspace. If one lock
     /// stays taken for a long time, this method releases the others while it waits, and then starts again.
     public void lockAll() {
-        long patienceNs = PATIENCE_NS;
+        long timeoutNs = FIRST_LOCK_TIMEOUT_NS;
         int slot = 0;
-        while (slot < words.length) {
-            if (tryLockNext(slot, patienceNs)) {
+        while (slot < lockWords.length) {
+            if (tryLockUnlessYielding(slot, timeoutNs)) {
                 slot++;
                 continue;
             }
             unlockBelow(slot);
-            awaitWanting();
+            yieldToOutOfOrderWaiters();
             lock(slot);
             unlock(slot);
             slot = 0;
-            patienceNs = doubled(patienceNs);
+            timeoutNs = nextLockTimeoutNs(timeoutNs);
         }
     }
 
     /// The patience for the next retry.
-    public static long doubled(long patienceNs) {
-        return 2 * Math.min(patienceNs, Long.MAX_VALUE / 4);
+    public static long nextLockTimeoutNs(long timeoutNs) {
+        return 2 * Math.min(timeoutNs, Long.MAX_VALUE / 4);
     }
 
     /// Waits until every lock that is held now has been released. Takes only one lock at a time, so that other slots
     /// are not blocked.
-    public void passAll() {
-        passAll(() -> false);
+    public void awaitAllCurrentHolders() {
+        awaitAllCurrentHolders(() -> false);
     }
 
-    /// Like [#passAll()].
+    /// Like [#awaitAllCurrentHolders()].
     ///
-    /// @return false if the wait was cancelled: see [#pass(int, BooleanSupplier)]
-    public boolean passAll(BooleanSupplier isCancelled) {
-        for (int slot = 0; slot < words.length; slot++) {
-            if (!pass(slot, isCancelled)) {
+    /// @return false if the wait was cancelled: see [#awaitCurrentHolder(int, BooleanSupplier)]
+    public boolean awaitAllCurrentHolders(BooleanSupplier isCancelled) {
+        for (int slot = 0; slot < lockWords.length; slot++) {
+            if (!awaitCurrentHolder(slot, isCancelled)) {
                 return false;
             }
         }
@@ -145,8 +145,8 @@ public final class SlotLocks {
     ///
     /// @param isCancelled asked repeatedly, but only while the lock is [held for long][#isHeldForLong(int)]
     /// @return false if the wait was cancelled
-    public boolean pass(int slot, BooleanSupplier isCancelled) {
-        while (!tryLock(slot, PASS_STEP_NS)) {
+    public boolean awaitCurrentHolder(int slot, BooleanSupplier isCancelled) {
+        while (!tryLock(slot, RELEASE_WAIT_STEP_NS)) {
             if (isHeldForLong(slot) && isCancelled.getAsBoolean()) {
                 return false;
             }
@@ -155,12 +155,12 @@ public final class SlotLocks {
         return true;
     }
 
-    private boolean tryLockNext(int slot, long patienceNs) {
-        for (long waitedNs = 0; waitedNs < patienceNs; waitedNs += PATIENCE_NS) {
-            if (tryLock(slot, PATIENCE_NS)) {
+    private boolean tryLockUnlessYielding(int slot, long timeoutNs) {
+        for (long waitedNs = 0; waitedNs < timeoutNs; waitedNs += FIRST_LOCK_TIMEOUT_NS) {
+            if (tryLock(slot, FIRST_LOCK_TIMEOUT_NS)) {
                 return true;
             }
-            if (isWanted()) {
+            if (hasOutOfOrderWaiters()) {
                 return false;
             }
         }
@@ -175,8 +175,8 @@ public final class SlotLocks {
     }
 
     /// Takes a lock out of order, for a thread that cannot release the locks that it holds. To avoid a deadlock,
-    /// other waiting threads [release their locks][#isWanted()] if they can. The time limit covers the case that
-    /// neither of two threads can.
+    /// other waiting threads [release their locks][#hasOutOfOrderWaiters()] if they can. The time limit covers the
+    /// case that neither of two threads can.
     ///
     /// @return whether the lock was taken
     public boolean tryLockOutOfOrder(int slot, long waitNs) {
@@ -199,7 +199,7 @@ public final class SlotLocks {
 
     /// Whether some thread is waiting for a lock out of order. If so, a thread that waits for a lock and is able to
     /// retry must release the locks that it holds.
-    public boolean isWanted() {
+    public boolean hasOutOfOrderWaiters() {
         return outOfOrderWaiters.get() > 0;
     }
 
@@ -207,41 +207,42 @@ public final class SlotLocks {
     /// all its locks in order to retry. It does not wait for their success, because scripts can try again for ever.
     ///
     /// @return whether none of them is waiting any more
-    public boolean awaitWanting() {
-        for (int sleeps = 0; sleeps < SLEEPS_FOR_OUT_OF_ORDER_WAITERS && isWanted(); sleeps++) {
+    public boolean yieldToOutOfOrderWaiters() {
+        for (int sleeps = 0; sleeps < SLEEPS_FOR_OUT_OF_ORDER_WAITERS && hasOutOfOrderWaiters(); sleeps++) {
             LockSupport.parkNanos(this, SLEEP_NS_MAX);
         }
-        return !isWanted();
+        return !hasOutOfOrderWaiters();
     }
 
     public void unlockAll() {
-        unlockBelow(words.length);
+        unlockBelow(lockWords.length);
     }
 
     /// Whether any thread holds the lock; for assertions.
     public boolean isLocked(int slot) {
-        return (int) WORD.getAcquire(words, slot) != FREE;
+        return (int) LOCK_WORD.getAcquire(lockWords, slot) != FREE;
     }
 
     /// Whether the lock is held by a thread that may keep it for a long time.
     public boolean isHeldForLong(int slot) {
-        return (int) WORD.getAcquire(words, slot) == HELD_FOR_LONG;
+        return (int) LOCK_WORD.getAcquire(lockWords, slot) == HELD_FOR_LONG;
     }
 
-    private boolean await(int slot, long waitNs) {
+    private boolean spinAndSleepToLock(int slot, long waitNs) {
         long sleepNs = SLEEP_NS_MIN;
-        long begun = 0;
+        long startedNs = 0;
         for (int spins = 0; ; spins++) {
-            if ((int) WORD.getOpaque(words, slot) == FREE && WORD.compareAndSet(words, slot, FREE, held)) {
+            if ((int) LOCK_WORD.getOpaque(lockWords, slot) == FREE
+                    && LOCK_WORD.compareAndSet(lockWords, slot, FREE, heldState)) {
                 return true;
             }
-            if (spins < SPINS) {
+            if (spins < SPINS_BEFORE_SLEEP) {
                 Thread.onSpinWait();
                 continue;
             }
-            if (begun == 0) {
-                begun = System.nanoTime();
-            } else if (System.nanoTime() - begun > waitNs) {
+            if (startedNs == 0) {
+                startedNs = System.nanoTime();
+            } else if (System.nanoTime() - startedNs > waitNs) {
                 return false;
             }
             LockSupport.parkNanos(this, sleepNs);

@@ -8,46 +8,46 @@ import org.jspecify.annotations.Nullable;
 /// A `long` for each slot of a [Database], in the heap or outside it. It may be read without a lock,
 /// so each reading method loads the reference to the array only once.
 final class SlotLongs {
-    private final long initial;
-    private long @Nullable [] array;
+    private final long initialValue;
+    private long @Nullable [] heapValues;
 
     /// Used if there is no array. Holds each value XOR the initial value, so that untouched pages read as that.
-    private LazyPages pages = new LazyPages();
+    private LazyPages offHeapPages = new LazyPages();
 
-    SlotLongs(boolean isInHeap, long initial) {
-        this.initial = initial;
-        array = isInHeap ? new long[HashSlot.COUNT] : null;
+    SlotLongs(boolean isInHeap, long initialValue) {
+        this.initialValue = initialValue;
+        heapValues = isInHeap ? new long[HashSlot.COUNT] : null;
         clear(isInHeap);
     }
 
     long get(int slot) {
-        var values = array;
-        return values != null ? values[slot] : pages.getLong((long) Long.BYTES * slot) ^ initial;
+        var values = heapValues;
+        return values != null ? values[slot] : offHeapPages.getLong((long) Long.BYTES * slot) ^ initialValue;
     }
 
     void set(int slot, long value) {
-        if (array != null) {
-            array[slot] = value;
+        if (heapValues != null) {
+            heapValues[slot] = value;
         } else {
-            pages.putLong((long) Long.BYTES * slot, value ^ initial);
+            offHeapPages.putLong((long) Long.BYTES * slot, value ^ initialValue);
         }
     }
 
     /// If true, all slots have the initial value.
     boolean isUnused() {
-        return array == null && pages.isUnused();
+        return heapValues == null && offHeapPages.isUnused();
     }
 
     boolean hasPages() {
-        return !pages.isUnused();
+        return !offHeapPages.isUnused();
     }
 
     long min() {
         if (isUnused()) {
-            return initial;
+            return initialValue;
         }
         long min = Long.MAX_VALUE;
-        var values = array;
+        var values = heapValues;
         if (values != null) {
             for (long value : values) {
                 min = Math.min(min, value);
@@ -62,20 +62,20 @@ final class SlotLongs {
 
     /// @param mayUseHeap if false, the values are kept outside the heap from now on
     void clear(boolean mayUseHeap) {
-        array = mayUseHeap ? array : null;
-        if (array != null) {
-            Arrays.fill(array, initial);
+        heapValues = mayUseHeap ? heapValues : null;
+        if (heapValues != null) {
+            Arrays.fill(heapValues, initialValue);
         }
-        pages.clear();
+        offHeapPages.clear();
     }
 
     /// Swaps the memory of both sides. A copy would make pages resident that are swapped out.
-    void exchange(SlotLongs other) {
-        var ownArray = array;
-        var ownPages = pages;
-        array = other.array;
-        pages = other.pages;
-        other.array = ownArray;
-        other.pages = ownPages;
+    void swapWith(SlotLongs other) {
+        var ownArray = heapValues;
+        var ownPages = offHeapPages;
+        heapValues = other.heapValues;
+        offHeapPages = other.offHeapPages;
+        other.heapValues = ownArray;
+        other.offHeapPages = ownPages;
     }
 }

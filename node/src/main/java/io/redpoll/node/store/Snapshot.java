@@ -23,44 +23,44 @@ public final class Snapshot {
 
     private final Databases databases;
     private final SnapshotSink sink;
-    private final SnapshotSink walkSink;
+    private final SnapshotSink scanSink;
     private final long version;
 
     // Used only by the thread that runs the snapshot.
-    private final RecordExporter walkExporter = new RecordExporter();
-    private int visited;
-    private int exported;
-    private int postponed;
+    private final RecordExporter scanExporter = new RecordExporter();
+    private int visitedRecords;
+    private int exportedRecords;
+    private int postponedRecords;
 
     /// Set by any thread; read under a slot lock, so that nothing reaches the sink after [#run()] has seen it.
-    private volatile boolean cancelled;
+    private volatile boolean isCancelled;
 
     /// Null until the first swap. Changed under all slot locks.
     private volatile @Nullable Swaps swaps;
 
     /// The permutation of the databases since the snapshot began, in both directions.
     private static final class Swaps {
-        final int[] numbersAtCut;
-        final int[] numbersNow;
+        final int[] numbersAtStart;
+        final int[] currentNumbers;
 
-        Swaps(int databases) {
-            numbersAtCut = IntStream.range(0, databases).toArray();
-            numbersNow = numbersAtCut.clone();
+        Swaps(int databaseCount) {
+            numbersAtStart = IntStream.range(0, databaseCount).toArray();
+            currentNumbers = numbersAtStart.clone();
         }
 
-        void exchange(int one, int other) {
-            int ofOne = numbersAtCut[one];
-            numbersAtCut[one] = numbersAtCut[other];
-            numbersAtCut[other] = ofOne;
-            numbersNow[numbersAtCut[one]] = one;
-            numbersNow[numbersAtCut[other]] = other;
+        void swap(int one, int other) {
+            int firstNumberAtStart = numbersAtStart[one];
+            numbersAtStart[one] = numbersAtStart[other];
+            numbersAtStart[other] = firstNumberAtStart;
+            currentNumbers[numbersAtStart[one]] = one;
+            currentNumbers[numbersAtStart[other]] = other;
         }
     }
 
     Snapshot(Databases databases, SnapshotSink sink, long version) {
         this.databases = databases;
         this.sink = sink;
-        this.walkSink = sink.ofWalk();
+        this.scanSink = sink.ofWalk();
         this.version = version;
     }
 
@@ -75,20 +75,20 @@ public final class Snapshot {
 
     /// Like [#run()].
     ///
-    /// @param between called periodically while no lock is held, so that the caller can process what the sink has
-    ///     received; may block
-    public boolean run(Runnable between) {
+    /// @param betweenSteps called periodically while no lock is held, so that the caller can process what the sink
+    ///     has received; may block
+    public boolean run(Runnable betweenSteps) {
         try {
             for (int number = 0; number < databases.count(); number++) {
                 // A database that was created later was empty when the snapshot began.
                 var database = databases.getIfPresent(number);
-                for (int slot = 0; database != null && slot < HashSlot.COUNT && !cancelled; slot++) {
+                for (int slot = 0; database != null && slot < HashSlot.COUNT && !isCancelled; slot++) {
                     if (!isEmpty(database, slot)) {
-                        walk(number, slot, between);
+                        saveSlot(number, slot, betweenSteps);
                     }
                 }
             }
-            return !cancelled;
+            return !isCancelled;
         } finally {
             databases.endSnapshot(this);
         }
@@ -97,16 +97,16 @@ public final class Snapshot {
     /// Makes [#run()] return false soon. From any thread, also from the sink. Even if a snapshot is cancelled
     /// before it was run, [#run()] must be called, so that another one can begin.
     public void cancel() {
-        cancelled = true;
+        isCancelled = true;
     }
 
     public boolean isCancelled() {
-        return cancelled;
+        return isCancelled;
     }
 
     /// Needs no lock. After a swap, the content may be elsewhere, so the result is always false.
     private boolean isEmpty(Database database, int slot) {
-        long word = database.words.get(slot);
+        long word = database.tableRoots.get(slot);
         VarHandle.acquireFence();
         return word == 0 && swaps == null;
     }
@@ -114,32 +114,32 @@ public final class Snapshot {
     /// Saves a slot. The lock is held for one segment at a time, or for a part of one if its values are large.
     ///
     /// @param database its number when the snapshot began
-    private void walk(int database, int slot, Runnable between) {
+    private void saveSlot(int database, int slot, Runnable betweenSteps) {
         long position = 0;
         boolean atEnd;
         do {
             while (!databases.locks().tryLock(slot, LOCK_WAIT_NS)) {
-                between.run(); // writers of other slots may be waiting for that
-                if (cancelled) {
+                betweenSteps.run(); // writers of other slots may be waiting for that
+                if (isCancelled) {
                     return;
                 }
             }
             try {
                 var currentSwaps = swaps;
-                var content = databases.get(currentSwaps == null ? database : currentSwaps.numbersNow[database]);
-                long word = SegmentedHashTable.at(content.words.get(slot), position);
+                var content = databases.get(currentSwaps == null ? database : currentSwaps.currentNumbers[database]);
+                long word = SegmentedHashTable.segmentAt(content.tableRoots.get(slot), position);
                 if (word == 0) {
                     return;
                 }
-                boolean isComplete = handOver(database, word);
-                position = isComplete ? Segment.end(word) : position;
+                boolean isComplete = saveSegment(database, word);
+                position = isComplete ? Segment.endPosition(word) : position;
                 atEnd = isComplete && position == 0;
             } finally {
                 databases.locks().unlock(slot);
             }
-            between.run();
+            betweenSteps.run();
             yieldCarrier();
-        } while (!atEnd && !cancelled);
+        } while (!atEnd && !isCancelled);
     }
 
     @SuppressWarnings("ThreadPriorityCheck") // virtual threads are not preempted, and there may be only one carrier
@@ -152,71 +152,72 @@ public final class Snapshot {
     /// Passes the records of a segment that the sink does not have yet, until the sink is full. The slot is locked.
     ///
     /// @return whether the sink has the whole segment
-    private boolean handOver(int database, long word) {
+    private boolean saveSegment(int database, long word) {
         if (isSegmentDone(word)) {
             return true;
         }
-        boolean isMarked = Segment.marked(word) == version;
-        visited = 0;
-        exported = 0;
-        postponed = 0;
-        Segment.forEach(word, record -> {
-            boolean isHandedOver = KeyRecord.isHandedOver(record);
+        boolean isMarked = Segment.partialSnapshotVersion(word) == version;
+        visitedRecords = 0;
+        exportedRecords = 0;
+        postponedRecords = 0;
+        Segment.forEachRecord(word, record -> {
+            boolean isHandedOver = KeyRecord.isInSnapshot(record);
             boolean isSaved = isMarked && isHandedOver;
-            if (postponed > 0 || (exported > 0 && walkSink.isFull())) {
-                postponed++;
+            if (postponedRecords > 0 || (exportedRecords > 0 && scanSink.isFull())) {
+                postponedRecords++;
                 if (isHandedOver && !isSaved) {
-                    KeyRecord.setHandedOver(record, false);
+                    KeyRecord.setInSnapshot(record, false);
                 }
                 return;
             }
-            visited++;
+            visitedRecords++;
             if (isHandedOver) {
-                KeyRecord.setHandedOver(record, false);
+                KeyRecord.setInSnapshot(record, false);
             }
             if (!isSaved) {
-                exported++;
-                copy(database, record, walkExporter, walkSink, walkSink);
+                exportedRecords++;
+                copy(database, record, scanExporter, scanSink, scanSink);
             }
         });
-        if (postponed == 0) {
-            Segment.setVersion(word, version);
-            Segment.setMarked(word, 0);
+        if (postponedRecords == 0) {
+            Segment.setSnapshotVersion(word, version);
+            Segment.setPartialSnapshotVersion(word, 0);
             return true;
         }
-        Segment.forEach(word, record -> {
-            if (visited > 0) {
-                visited--;
-                KeyRecord.setHandedOver(record, true);
+        Segment.forEachRecord(word, record -> {
+            if (visitedRecords > 0) {
+                visitedRecords--;
+                KeyRecord.setInSnapshot(record, true);
             }
         });
-        Segment.setMarked(word, version);
+        Segment.setPartialSnapshotVersion(word, version);
         return false;
     }
 
     private boolean isSegmentDone(long word) {
-        return cancelled || Segment.version(word) >= version;
+        return isCancelled || Segment.snapshotVersion(word) >= version;
     }
 
     /// Whether the sink already has this record of a segment, or does not need it. The slot is locked.
-    boolean has(long word, long record) {
-        return isSegmentDone(word) || (Segment.marked(word) == version && KeyRecord.isHandedOver(record));
+    boolean isRecordSaved(long word, long record) {
+        return isSegmentDone(word)
+                || (Segment.partialSnapshotVersion(word) == version && KeyRecord.isInSnapshot(record));
     }
 
     /// Passes a record of a segment to the sink, unless the sink already has it. The slot is locked.
     ///
     /// @param database its number now
     /// @param exporter that of the calling thread
-    void handOver(int database, long word, long record, RecordExporter exporter) {
+    void saveRecord(int database, long word, long record, RecordExporter exporter) {
         if (isSegmentDone(word)) {
             return;
         }
-        beginMarks(word);
-        if (!KeyRecord.isHandedOver(record)) {
-            KeyRecord.setHandedOver(record, true);
+        clearStaleMarks(word);
+        if (!KeyRecord.isInSnapshot(record)) {
+            KeyRecord.setInSnapshot(record, true);
             var currentSwaps = swaps;
             copy(
-                    currentSwaps == null ? database : currentSwaps.numbersAtCut[database],
+                    currentSwaps == null ? database : currentSwaps.numbersAtStart[database],
                     record,
                     exporter,
                     sink,
@@ -224,19 +225,25 @@ public final class Snapshot {
         }
     }
 
-    private void copy(int database, long record, RecordExporter exporter, SnapshotSink ifSmall, SnapshotSink ifLarge) {
+    private void copy(
+            int database,
+            long record,
+            RecordExporter exporter,
+            SnapshotSink smallValueSink,
+            SnapshotSink largeValueSink) {
         if (ValueWork.copySteps(record) > ValueWork.BRIEF_STEPS_MAX) {
-            databases.holdForLong(exporter.slotOf(record), () -> exporter.export(database, record, ifLarge));
+            databases.runAsLongLockHolder(
+                    exporter.slotOf(record), () -> exporter.export(database, record, largeValueSink));
         } else {
-            exporter.export(database, record, ifSmall);
+            exporter.export(database, record, smallValueSink);
         }
     }
 
     /// Called before two databases are swapped. All slots are locked.
-    void beforeExchange(int one, int other) {
+    void beforeSwap(int one, int other) {
         var before = swaps;
         var currentSwaps = before == null ? new Swaps(databases.count()) : before;
-        currentSwaps.exchange(one, other);
+        currentSwaps.swap(one, other);
         swaps = currentSwaps;
         VarHandle.releaseFence(); // pairs with the fence in isEmpty
     }
@@ -245,13 +252,13 @@ public final class Snapshot {
     void beforeFlush(Database database) {
         var exporter = new RecordExporter();
         long[] leftBytes = {FLUSHED_BYTES_MAX};
-        for (int slot = 0; slot < HashSlot.COUNT && !cancelled; slot++) {
-            long root = database.words.get(slot);
+        for (int slot = 0; slot < HashSlot.COUNT && !isCancelled; slot++) {
+            long root = database.tableRoots.get(slot);
             SegmentedHashTable.forEachSegment(root, word -> {
                 if (!isSegmentDone(word)) {
-                    Segment.forEach(word, record -> {
-                        if (!has(word, record) && tryDeduct(record, leftBytes)) {
-                            handOver(database.number, word, record, exporter);
+                    Segment.forEachRecord(word, record -> {
+                        if (!isRecordSaved(word, record) && tryDeductRecordBytes(record, leftBytes)) {
+                            saveRecord(database.number, word, record, exporter);
                         }
                     });
                 }
@@ -260,10 +267,10 @@ public final class Snapshot {
     }
 
     /// Deducts the size of a record, or cancels the snapshot if it is larger.
-    private boolean tryDeduct(long record, long[] leftBytes) {
+    private boolean tryDeductRecordBytes(long record, long[] leftBytes) {
         int kind = KeyRecord.kind(record);
         long value = KeyRecord.valueAddress(record);
-        leftBytes[0] -= KeyRecord.bytes(record);
+        leftBytes[0] -= KeyRecord.allocatedBytes(record);
         if (ExternalValues.isLargerThan(kind, value, leftBytes[0])) {
             cancel();
             return false;
@@ -273,21 +280,21 @@ public final class Snapshot {
     }
 
     /// Marks a record, so that it is not passed to the sink. The slot is locked.
-    void skip(long word, long record) {
+    void skipRecord(long word, long record) {
         if (!isSegmentDone(word)) {
-            beginMarks(word);
-            KeyRecord.setHandedOver(record, true);
+            clearStaleMarks(word);
+            KeyRecord.setInSnapshot(record, true);
         }
     }
 
     /// Clears marks that are left from a cancelled snapshot.
-    private void beginMarks(long word) {
-        if (Segment.marked(word) == version) {
+    private void clearStaleMarks(long word) {
+        if (Segment.partialSnapshotVersion(word) == version) {
             return;
         }
-        if (Segment.marked(word) != 0) {
-            Segment.forEach(word, record -> KeyRecord.setHandedOver(record, false));
+        if (Segment.partialSnapshotVersion(word) != 0) {
+            Segment.forEachRecord(word, record -> KeyRecord.setInSnapshot(record, false));
         }
-        Segment.setMarked(word, version);
+        Segment.setPartialSnapshotVersion(word, version);
     }
 }

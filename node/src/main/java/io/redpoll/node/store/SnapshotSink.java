@@ -28,13 +28,13 @@ public interface SnapshotSink {
     /// Receives a key with a string value. The slices are valid during the call only.
     ///
     /// @param expiresAtMs [Strings#NO_EXPIRY] if the key does not expire; may be in the past
-    /// @param mark when or how often the key was used, for [Keyspace#idleSeconds(int)] or
+    /// @param usageMark when or how often the key was used, for [Keyspace#idleSeconds(int)] or
     ///     [Keyspace#frequency(int)], depending on the policy
-    void string(int database, Slice key, Slice value, long expiresAtMs, int mark);
+    void string(int database, Slice key, Slice value, long expiresAtMs, int usageMark);
 
     /// Receives a key whose value is not a string. The value must be read during the call.
     ///
     /// @param expiresAtMs see [#string(int, Slice, Slice, long, int)]
-    /// @param mark see [#string(int, Slice, Slice, long, int)]
-    void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark);
+    /// @param usageMark see [#string(int, Slice, Slice, long, int)]
+    void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int usageMark);
 }

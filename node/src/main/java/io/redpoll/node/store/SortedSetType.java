@@ -18,18 +18,18 @@ final class SortedSetType implements ValueType {
     }
 
     @Override
-    public long extent(int encoding, long value) {
+    public long estimateElements(int encoding, long value) {
         return MemberTable.count(value);
     }
 
     @Override
-    public long blocks(int encoding, long value) {
+    public long estimateBlocks(int encoding, long value) {
         return MemberTable.count(value);
     }
 
     @Override
-    public long bytes(int encoding, long value, long samples) {
-        return MemberTable.bytes(value, samples) + CountedTree.bytes(ScoredTable.root(value));
+    public long externalBytes(int encoding, long value, long samples) {
+        return MemberTable.estimateBytes(value, samples) + CountedTree.bytes(ScoredTable.treeRoot(value));
     }
 
     @Override

@@ -11,7 +11,7 @@ import io.redpoll.platform.bytes.Slice;
 import org.jspecify.annotations.Nullable;
 
 /// Sorted sets: members in the order of their scores, and of their bytes if scores are equal. One is opened at a time:
-/// [#open(Slice)] opens it for reading, [#claim(Slice)] for changes. The other methods apply to the opened one.
+/// [#open(Slice)] opens it for reading, [#openForWrite(Slice)] for changes. The other methods apply to the opened one.
 ///
 /// Members are found by name or by *rank*, which is the number of members before them. A range of scores or names is
 /// first converted to ranks. An iteration begins at a rank and can go in both directions.
@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// A set with few, short members is packed in the key's record; a larger one has a table by name and a tree by score.
 /// Used by one thread, with the slot of the opened key locked. Arguments must not point into the store.
 public final class SortedSets {
-    static final int PACKED = Encoding.kind(Type.SORTED_SET, Encoding.LISTPACK);
-    static final int SKIPLIST = Encoding.kind(Type.SORTED_SET, Encoding.SKIPLIST);
+    static final int PACKED_KIND = Encoding.kind(Type.SORTED_SET, Encoding.LISTPACK);
+    static final int SKIPLIST_KIND = Encoding.kind(Type.SORTED_SET, Encoding.SKIPLIST);
 
     private final RecordAccess access;
     private final KeyTable table;
@@ -30,22 +30,22 @@ public final class SortedSets {
     private final ScoredTable members;
     private final ScoredSources sources;
     private final ScoredResult result;
-    private final Slice view = new Slice();
+    private final Slice memberView = new Slice();
 
     // The key of the opened sorted set.
     private Slice key = new Slice();
     private long record;
-    private boolean packed;
-    private int changes;
+    private boolean isPacked;
+    private int changeCount;
 
     // The current position of an iteration: in the packed block or in the tree.
     private final TreeCursor cursor = new TreeCursor();
-    private long at;
+    private long currentEntry;
     private long startRank;
-    private boolean backwards;
-    private boolean begun;
+    private boolean isBackwards;
+    private boolean isIterationStarted;
 
-    /// @param segments the result of [MemberTable#segments(SlabCache)]
+    /// @param segments the result of [MemberTable#newSegmentedTable(SlabCache)]
     SortedSets(RecordAccess access, SegmentedHashTable segments, Sets sets) {
         this.access = access;
         this.table = access.table();
@@ -56,12 +56,12 @@ public final class SortedSets {
     }
 
     /// An empty list of sources. It is independent of the opened sorted set.
-    public ScoredSources sources() {
+    public ScoredSources beginSources() {
         return sources.begin();
     }
 
     /// An empty result, which the caller must close. It is independent of the opened sorted set until it is stored.
-    public ScoredResult result() {
+    public ScoredResult beginResult() {
         return result.begin();
     }
 
@@ -73,30 +73,30 @@ public final class SortedSets {
         return open(newKey, access.read(newKey, Type.SORTED_SET));
     }
 
-    /// Opens the sorted set at a key for changes; the key need not exist. Afterwards, [#changed(Event)] reports the
-    /// changes.
+    /// Opens the sorted set at a key for changes; the key need not exist. Afterwards, [#finishChanges(Event)]
+    /// reports the changes.
     ///
     /// @throws WrongTypeException if the key has another type
-    public boolean claim(Slice newKey) {
-        changes = 0;
-        return open(newKey, access.claim(newKey, Type.SORTED_SET));
+    public boolean openForWrite(Slice newKey) {
+        changeCount = 0;
+        return open(newKey, access.findForWrite(newKey, Type.SORTED_SET));
     }
 
-    private boolean open(Slice newKey, long found) {
+    private boolean open(Slice newKey, long foundRecord) {
         key = newKey;
-        record = found;
+        record = foundRecord;
         search.reset();
-        if (found == 0) {
+        if (foundRecord == 0) {
             return false;
         }
-        packed = KeyRecord.kind(found) == PACKED;
-        if (!packed) {
-            members.open(KeyRecord.valueAddress(found));
+        isPacked = KeyRecord.kind(foundRecord) == PACKED_KIND;
+        if (!isPacked) {
+            members.open(KeyRecord.valueAddress(foundRecord));
         }
         return true;
     }
 
-    private long value() {
+    private long valueAddress() {
         return KeyRecord.valueAddress(record);
     }
 
@@ -104,7 +104,7 @@ public final class SortedSets {
         if (record == 0) {
             return 0;
         }
-        return packed ? ScoredPack.count(value()) : members.count();
+        return isPacked ? ScoredPack.count(valueAddress()) : members.count();
     }
 
     /// The member's score, NaN if there is no such member.
@@ -112,8 +112,8 @@ public final class SortedSets {
         if (record == 0) {
             return Double.NaN;
         }
-        if (packed) {
-            long entry = search.find(value(), name);
+        if (isPacked) {
+            long entry = search.find(valueAddress(), name);
             return entry == 0 ? Double.NaN : pack.score(entry);
         }
         return members.score(name);
@@ -124,34 +124,36 @@ public final class SortedSets {
         if (record == 0) {
             return -1;
         }
-        if (packed) {
-            long entry = search.find(value(), name);
-            return entry == 0 ? -1 : ScoredPack.rank(value(), entry);
+        if (isPacked) {
+            long entry = search.find(valueAddress(), name);
+            return entry == 0 ? -1 : ScoredPack.rank(valueAddress(), entry);
         }
         return members.rank(name);
     }
 
     /// Number of members with a smaller score or, if `orEqual`, with this one.
-    public long countScores(double score, boolean orEqual) {
+    public long countScoresBelow(double score, boolean orEqual) {
         if (record == 0) {
             return 0;
         }
-        return packed ? pack.countScores(value(), score, orEqual) : members.countScores(score, orEqual);
+        return isPacked
+                ? pack.countScoresBelow(valueAddress(), score, orEqual)
+                : members.countScoresBelow(score, orEqual);
     }
 
     /// Number of members whose names precede a name or, if `orEqual`, are equal to it. All must have the same score.
-    public long countNames(Slice name, boolean orEqual) {
+    public long countNamesBefore(Slice name, boolean orEqual) {
         if (record == 0) {
             return 0;
         }
-        return packed ? pack.countNames(value(), name, orEqual) : members.countNames(name, orEqual);
+        return isPacked ? pack.countNamesBelow(valueAddress(), name, orEqual) : members.countNamesBelow(name, orEqual);
     }
 
     /// Begins an iteration. The first [#next()] goes to the member with this rank, if it exists.
-    public void walk(long rank, boolean newBackwards) {
+    public void beginIteration(long rank, boolean newBackwards) {
         startRank = rank;
-        backwards = newBackwards;
-        begun = false;
+        isBackwards = newBackwards;
+        isIterationStarted = false;
     }
 
     /// Continues to the next member of the iteration; false at the end.
@@ -159,63 +161,64 @@ public final class SortedSets {
         if (record == 0) {
             return false;
         }
-        if (!packed) {
+        if (!isPacked) {
             return nextInTree();
         }
-        if (!begun) {
-            at = startRank < 0 ? 0 : ScoredPack.seek(value(), startRank);
-            begun = true;
-        } else if (at != 0) {
-            at = backwards ? ScoredPack.previous(value(), at) : ScoredPack.next(at);
+        if (!isIterationStarted) {
+            currentEntry = startRank < 0 ? 0 : ScoredPack.seek(valueAddress(), startRank);
+            isIterationStarted = true;
+        } else if (currentEntry != 0) {
+            currentEntry =
+                    isBackwards ? ScoredPack.previous(valueAddress(), currentEntry) : ScoredPack.next(currentEntry);
         }
-        return at != 0;
+        return currentEntry != 0;
     }
 
     private boolean nextInTree() {
-        if (!begun) {
-            begun = true;
-            return members.atRank(startRank, cursor);
+        if (!isIterationStarted) {
+            isIterationStarted = true;
+            return members.seekToRank(startRank, cursor);
         }
-        return backwards ? cursor.previous() : cursor.next();
+        return isBackwards ? cursor.previous() : cursor.next();
     }
 
     /// The current member, valid until the next step.
     public Slice member() {
-        return packed ? pack.name(at) : MemberRecord.name(cursor.item(), view);
+        return isPacked ? pack.name(currentEntry) : MemberRecord.name(cursor.item(), memberView);
     }
 
     public double score() {
-        return packed ? pack.score(at) : MemberTree.score(cursor.item());
+        return isPacked ? pack.score(currentEntry) : MemberTree.score(cursor.item());
     }
 
     /// The [#score()] as replies have it, if it is stored as text; otherwise null. Valid until the next step.
     public @Nullable Slice scoreText() {
-        return packed ? pack.scoreText(at) : null;
+        return isPacked ? pack.scoreText(currentEntry) : null;
     }
 
     /// Passes about `count` members to the visitor, possibly a few more, starting at a cursor. Returns the next cursor;
     /// 0 means both the start and the end. A packed set is visited completely.
-    public long scan(long from, int count, ScoredMemberVisitor visitor) {
+    public long scan(long scanCursor, int count, ScoredMemberVisitor visitor) {
         if (record == 0) {
             return 0;
         }
-        if (packed) {
-            walk(0, false);
+        if (isPacked) {
+            beginIteration(0, false);
             while (next()) {
                 visitor.visit(member(), score());
             }
             return 0;
         }
-        return members.scan(from, count, visitor);
+        return members.scan(scanCursor, count, visitor);
     }
 
     /// Sets the score of a member of the current set; adds the member if it is new.
     public void put(Slice name, double score) {
-        changes++;
+        changeCount++;
         if (record == 0) {
             create();
         }
-        if (packed) {
+        if (isPacked) {
             putPacked(name, score);
         } else {
             members.put(name, score);
@@ -224,56 +227,58 @@ public final class SortedSets {
 
     /// Like [#put(Slice, double)], for a member from a file or payload. A repeated one unpacks the set, because any
     /// number of them may follow, and each would parse all scores.
-    public void load(Slice name, double score) {
+    public void loadMember(Slice name, double score) {
         long before = count();
         put(name, score);
-        if (packed && count() == before) {
+        if (isPacked && count() == before) {
             unpack();
         }
     }
 
     private void create() {
-        record = table.create(key, PACKED, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
+        record = table.create(key, PACKED_KIND, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
         table.find(key);
-        Listpack.create(value());
-        packed = true;
+        Listpack.create(valueAddress());
+        isPacked = true;
     }
 
     private void putPacked(Slice name, double score) {
-        long entry = search.find(value(), name);
-        boolean staysPacked = entry != 0 || fits(access.encodings(), ScoredPack.count(value()) + 1L, name.length());
-        if (!staysPacked || !Listpack.mayGrow(Listpack.bytes(value()), name.length() + (long) Doubles.LENGTH_MAX, 2)) {
+        long entry = search.find(valueAddress(), name);
+        boolean staysPacked =
+                entry != 0 || fitsListpack(access.encodings(), ScoredPack.count(valueAddress()) + 1L, name.length());
+        if (!staysPacked
+                || !Listpack.canGrow(Listpack.bytes(valueAddress()), name.length() + (long) Doubles.LENGTH_MAX, 2)) {
             unpack();
             members.put(name, score);
             return;
         }
         if (entry != 0) {
-            Listpack.remove(value(), entry, 2);
+            Listpack.remove(valueAddress(), entry, 2);
         }
-        long place = pack.insertionOffset(value(), name, score);
-        int bytes = Listpack.bytes(value());
-        resize(bytes + pack.bytes(name, score));
-        pack.insert(value(), place, name, score);
-        search.added(name);
+        long place = pack.insertionOffset(valueAddress(), name, score);
+        int bytes = Listpack.bytes(valueAddress());
+        resizeValue(bytes + pack.memberBytes(name, score));
+        pack.insert(valueAddress(), place, name, score);
+        search.onNameAdded(name);
     }
 
     /// Whether a sorted set with this many members, of at most this many bytes each, is packed.
-    static boolean fits(EncodingConfig limits, long count, long nameBytes) {
+    static boolean fitsListpack(EncodingConfig limits, long count, long nameBytes) {
         return count <= limits.sortedSetEntriesMax() && nameBytes <= limits.sortedSetValueBytesMax();
     }
 
-    private void resize(int bytes) {
+    private void resizeValue(int bytes) {
         record = table.resize(record, bytes, false);
     }
 
     /// Converts a packed set to a table and a tree.
     private void unpack() {
-        int bytes = Listpack.bytes(value());
+        int bytes = Listpack.bytes(valueAddress());
         long copy = cache.allocate(bytes);
-        Memory.copy(value(), copy, bytes);
-        record = table.replace(record, key, SKIPLIST, ScoredTable.HOME_BYTES, KeyRecord.expiresAt(record));
-        packed = false;
-        members.create(value());
+        Memory.copy(valueAddress(), copy, bytes);
+        record = table.replace(record, key, SKIPLIST_KIND, ScoredTable.HEADER_BYTES, KeyRecord.expiresAt(record));
+        isPacked = false;
+        members.create(valueAddress());
         for (long entry = Listpack.first(copy); entry != 0; entry = ScoredPack.next(entry)) {
             members.put(pack.name(entry), pack.score(entry));
         }
@@ -285,33 +290,33 @@ public final class SortedSets {
         if (record == 0) {
             return false;
         }
-        if (packed) {
-            long entry = search.find(value(), name);
+        if (isPacked) {
+            long entry = search.find(valueAddress(), name);
             if (entry == 0) {
                 return false;
             }
-            Listpack.remove(value(), entry, 2);
-            resize(Listpack.bytes(value()));
+            Listpack.remove(valueAddress(), entry, 2);
+            resizeValue(Listpack.bytes(valueAddress()));
         } else if (!members.remove(name)) {
             return false;
         }
-        changes++;
+        changeCount++;
         return true;
     }
 
-    /// Removes `removed` members of the current set, starting at a rank. All of them must exist.
-    public void removeRange(long rank, long removed) {
-        if (removed == 0) {
+    /// Removes `removedCount` members of the current set, starting at a rank. All of them must exist.
+    public void removeRange(long rank, long removedCount) {
+        if (removedCount == 0) {
             return;
         }
-        changes += (int) removed;
-        if (removed == count()) {
+        changeCount += (int) removedCount;
+        if (removedCount == count()) {
             removeKey();
-        } else if (packed) {
-            Listpack.remove(value(), ScoredPack.seek(value(), rank), (int) (2 * removed));
-            resize(Listpack.bytes(value()));
+        } else if (isPacked) {
+            Listpack.remove(valueAddress(), ScoredPack.seek(valueAddress(), rank), (int) (2 * removedCount));
+            resizeValue(Listpack.bytes(valueAddress()));
         } else {
-            members.removeRange(rank, removed);
+            members.removeRange(rank, removedCount);
         }
     }
 
@@ -323,11 +328,11 @@ public final class SortedSets {
 
     /// Completes the changes of the current set: reports them as one event, and removes the key if no member is left.
     /// Does nothing if nothing was changed.
-    public void changed(Event event) {
-        if (changes == 0) {
+    public void finishChanges(Event event) {
+        if (changeCount == 0) {
             return;
         }
-        access.changed(key, event);
+        access.reportChange(key, event);
         if (count() == 0) {
             if (record != 0) {
                 removeKey();

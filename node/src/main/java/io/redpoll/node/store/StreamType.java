@@ -19,17 +19,17 @@ final class StreamType implements ValueType {
     }
 
     @Override
-    public long extent(int encoding, long value) {
-        return StreamMemory.blocks(value) * ENTRIES_PER_CHUNK;
+    public long estimateElements(int encoding, long value) {
+        return StreamMemory.estimateBlocks(value) * ENTRIES_PER_CHUNK;
     }
 
     @Override
-    public long blocks(int encoding, long value) {
-        return StreamMemory.blocks(value);
+    public long estimateBlocks(int encoding, long value) {
+        return StreamMemory.estimateBlocks(value);
     }
 
     @Override
-    public long bytes(int encoding, long value, long samples) {
+    public long externalBytes(int encoding, long value, long samples) {
         return StreamMemory.bytes(value);
     }
 

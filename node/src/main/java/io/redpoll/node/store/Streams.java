@@ -4,8 +4,8 @@ import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.store.stream.StreamEditor;
 import io.redpoll.platform.bytes.Slice;
 
-/// Streams at their keys. One is opened at a time: [#open(Slice)] opens it for reading, [#claim(Slice)] for changes.
-/// The other methods, most of which are in [StreamEditor], apply to the opened one.
+/// Streams at their keys. One is opened at a time: [#open(Slice)] opens it for reading, [#openForWrite(Slice)] for
+/// changes. The other methods, most of which are in [StreamEditor], apply to the opened one.
 ///
 /// A stream's key continues to exist when the stream is empty. Used by one thread, with the slot of the opened key
 /// locked.
@@ -18,7 +18,7 @@ public final class Streams extends StreamEditor {
     // The key of the opened stream.
     private Slice key = new Slice();
     private long record;
-    private int changes;
+    private int changeCount;
 
     Streams(RecordAccess access) {
         super(access.cache());
@@ -34,19 +34,19 @@ public final class Streams extends StreamEditor {
         return open(newKey, access.read(newKey, Type.STREAM));
     }
 
-    /// Opens the stream at a key for changes; the key need not exist. Afterwards, [#changed(Event)] reports the
-    /// changes.
+    /// Opens the stream at a key for changes; the key need not exist. Afterwards, [#finishChanges(Event)] reports
+    /// the changes.
     ///
     /// @throws WrongTypeException if the key has another type
-    public boolean claim(Slice newKey) {
-        changes = 0;
-        return open(newKey, access.claim(newKey, Type.STREAM));
+    public boolean openForWrite(Slice newKey) {
+        changeCount = 0;
+        return open(newKey, access.findForWrite(newKey, Type.STREAM));
     }
 
-    private boolean open(Slice newKey, long found) {
+    private boolean open(Slice newKey, long foundRecord) {
         key = newKey;
-        record = found;
-        return found != 0;
+        record = foundRecord;
+        return foundRecord != 0;
     }
 
     /// Creates an empty stream at the claimed key, which does not exist.
@@ -57,23 +57,23 @@ public final class Streams extends StreamEditor {
     }
 
     /// Completes the changes of the current stream: reports them as one event. Does nothing if nothing was changed.
-    public void changed(Event event) {
-        if (changes > 0) {
-            changes = 0;
-            access.changed(key, event);
+    public void finishChanges(Event event) {
+        if (changeCount > 0) {
+            changeCount = 0;
+            access.reportChange(key, event);
         }
     }
 
-    /// Like [#changed(Event)], but without an event, for changes of what groups have read.
-    public void changedSilently() {
-        if (changes > 0) {
-            changes = 0;
-            access.changedSilently(key);
+    /// Like [#finishChanges(Event)], but without an event, for changes of what groups have read.
+    public void finishChangesSilently() {
+        if (changeCount > 0) {
+            changeCount = 0;
+            access.reportSilentChange(key);
         }
     }
 
     /// Reports an additional event of the same command.
-    public void tell(Event event) {
+    public void reportEvent(Event event) {
         access.reportEvent(key, event);
     }
 
@@ -89,7 +89,7 @@ public final class Streams extends StreamEditor {
 
     @Override
     public long nowMs() {
-        return access.nowMs() == ExpiryTime.BEFORE_ALL ? access.clockMs() : access.nowMs();
+        return access.nowMs() == ExpiryTime.BEFORE_ANY_EXPIRY ? access.wallClockMs() : access.nowMs();
     }
 
     @Override
@@ -109,6 +109,6 @@ public final class Streams extends StreamEditor {
 
     @Override
     protected void countChange() {
-        changes++;
+        changeCount++;
     }
 }

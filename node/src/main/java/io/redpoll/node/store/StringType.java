@@ -16,7 +16,7 @@ final class StringType implements ValueType {
 
     @Override
     public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
-        if (encoding == Encoding.EDITED) {
+        if (encoding == Encoding.EDITED_STRING) {
             return "raw";
         }
         if (Numbers.isLong(value, length)) {
@@ -26,17 +26,17 @@ final class StringType implements ValueType {
     }
 
     @Override
-    public long extent(int encoding, long value) {
+    public long estimateElements(int encoding, long value) {
         return 0;
     }
 
     @Override
-    public long blocks(int encoding, long value) {
+    public long estimateBlocks(int encoding, long value) {
         return 0;
     }
 
     @Override
-    public long bytes(int encoding, long value, long samples) {
+    public long externalBytes(int encoding, long value, long samples) {
         return 0;
     }
 

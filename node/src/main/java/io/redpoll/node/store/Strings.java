@@ -18,11 +18,11 @@ public final class Strings {
     public static final long KEEP_EXPIRY = -2;
 
     /// The kind of a string that was changed in place.
-    static final int EDITED = Encoding.kind(Type.STRING, Encoding.EDITED);
+    static final int EDITED_KIND = Encoding.kind(Type.STRING, Encoding.EDITED_STRING);
 
     private final RecordAccess access;
     private final KeyTable table;
-    private final Slice value = new Slice();
+    private final Slice valueView = new Slice();
 
     Strings(RecordAccess access) {
         this.access = access;
@@ -33,7 +33,7 @@ public final class Strings {
     /// [Access].
     public @Nullable Slice get(Slice key) {
         long record = access.read(key, Type.STRING);
-        return record == 0 ? null : KeyRecord.value(record, value);
+        return record == 0 ? null : KeyRecord.value(record, valueView);
     }
 
     /// Sets the value, and replaces one of any type.
@@ -45,26 +45,26 @@ public final class Strings {
 
     /// Like [#set(Slice, Slice, long)], for a command that reports another event.
     public void set(Slice key, Slice value, long expiresAtMs, Event event) {
-        long record = access.claim(key);
+        long record = access.findForWrite(key);
         long expiresAt = expiresAtMs;
         if (expiresAt == KEEP_EXPIRY) {
             expiresAt = record == 0 ? NO_EXPIRY : KeyRecord.expiresAt(record);
         } else if (expiresAt != NO_EXPIRY && expiresAt <= access.nowMs()) {
             if (record != 0) {
                 table.remove();
-                access.changed(key, Event.DEL);
+                access.reportChange(key, Event.DEL);
             }
             return;
         }
         if (record != 0) {
-            access.overwriting(key, record, Type.STRING);
+            access.reportOverwrite(key, record, Type.STRING);
         }
         int length = value.length();
         record = record == 0
                 ? table.create(key, Type.STRING, length, expiresAt)
                 : table.replace(record, key, Type.STRING, length, expiresAt);
         Memory.copy(value.address(), KeyRecord.valueAddress(record), length);
-        access.changed(key, event);
+        access.reportChange(key, event);
         if (expiresAtMs >= 0 && event != Event.RESTORE) {
             access.reportEvent(key, Event.EXPIRE);
         }
@@ -81,17 +81,17 @@ public final class Strings {
     ///
     /// @return the new length
     public long append(Slice key, Slice tail) {
-        long record = claim(key);
+        long record = findForWrite(key);
         int before = record == 0 ? 0 : KeyRecord.valueLength(record);
         long length = (long) before + tail.length();
         if (record == 0) {
             record = create(key, length);
         } else {
             record = table.resize(record, length, true);
-            KeyRecord.setKind(record, EDITED);
+            KeyRecord.setKind(record, EDITED_KIND);
         }
         Memory.copy(tail.address(), KeyRecord.valueAddress(record) + before, tail.length());
-        access.changed(key, Event.APPEND);
+        access.reportChange(key, Event.APPEND);
         return length;
     }
 
@@ -100,18 +100,18 @@ public final class Strings {
     /// @return the sum
     /// @throws NotAnIntegerException if the value is not a whole number
     /// @throws OverflowException if the sum does not fit
-    public long increment(Slice key, long by) {
-        long record = claim(key);
-        long number = record == 0 ? 0 : number(record);
-        long sum = number + by;
-        if (((number ^ sum) & (by ^ sum)) < 0) {
+    public long increment(Slice key, long delta) {
+        long record = findForWrite(key);
+        long number = record == 0 ? 0 : parseLong(record);
+        long sum = number + delta;
+        if (((number ^ sum) & (delta ^ sum)) < 0) {
             throw OverflowException.INSTANCE;
         }
         int length = Numbers.lengthOf(sum);
         record = record == 0 ? create(key, length) : table.resize(record, length, false);
         KeyRecord.setKind(record, Type.STRING);
         Numbers.write(KeyRecord.valueAddress(record), sum);
-        access.changed(key, Event.INCRBY);
+        access.reportChange(key, Event.INCRBY);
         return sum;
     }
 
@@ -120,20 +120,20 @@ public final class Strings {
     ///
     /// @return the new length
     public long setRange(Slice key, long offset, Slice bytes) {
-        long record = claim(key);
+        long record = findForWrite(key);
         int before = record == 0 ? 0 : KeyRecord.valueLength(record);
         if (bytes.isEmpty()) {
             return before;
         }
         long length = Math.max(before, Math.addExact(offset, bytes.length()));
         record = record == 0 ? create(key, length) : table.resize(record, length, before > 0);
-        KeyRecord.setKind(record, EDITED);
+        KeyRecord.setKind(record, EDITED_KIND);
         long address = KeyRecord.valueAddress(record);
         if (offset > before) {
             Memory.fill(address + before, offset - before, (byte) 0);
         }
         Memory.copy(bytes.address(), address + offset, bytes.length());
-        access.changed(key, Event.SETRANGE);
+        access.reportChange(key, Event.SETRANGE);
         return length;
     }
 
@@ -143,11 +143,11 @@ public final class Strings {
     }
 
     /// The record of a string that will be changed, or 0.
-    long claim(Slice key) {
-        return access.claim(key, Type.STRING);
+    long findForWrite(Slice key) {
+        return access.findForWrite(key, Type.STRING);
     }
 
-    private static long number(long record) {
+    private static long parseLong(long record) {
         long address = KeyRecord.valueAddress(record);
         int length = KeyRecord.valueLength(record);
         if (!Numbers.isLong(address, length)) {

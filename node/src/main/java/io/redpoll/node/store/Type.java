@@ -43,7 +43,7 @@ public final class Type {
     }
 
     /// The types that Redis has in modules.
-    public static List<ModuleType> modules() {
+    public static List<ModuleType> moduleTypes() {
         return MODULES;
     }
 
@@ -53,7 +53,7 @@ public final class Type {
     }
 
     /// The type with this name, in any case; [#NONE] if there is none.
-    public static int named(Slice name) {
+    public static int findByName(Slice name) {
         for (int code = 0; code < BY_CODE.length; code++) {
             if (BY_CODE[code] != null && name.is(BY_CODE[code].name())) {
                 return code;

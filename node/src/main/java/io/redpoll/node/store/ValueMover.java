@@ -20,19 +20,19 @@ final class ValueMover {
     private final ChunkChain chunks;
     private final StreamMover streams;
     private final LongConsumer moveMember = this::moveMember;
-    private final LongConsumer moveScored = this::moveScored;
-    private long scoredHome;
+    private final LongConsumer moveScoredMember = this::moveScoredMember;
+    private long scoredTableAddress;
 
     ValueMover(SlabCache cache, BlockMover mover) {
         this.mover = mover;
-        this.segments = MemberTable.segments(cache);
+        this.segments = MemberTable.newSegmentedTable(cache);
         this.tree = new MemberTree(cache);
         this.chunks = new ChunkChain(cache);
         this.streams = new StreamMover(cache, mover);
     }
 
     /// Moves single blocks, for a type whose layout this class does not know.
-    BlockMover blocks() {
+    BlockMover blockMover() {
         return mover;
     }
 
@@ -40,12 +40,12 @@ final class ValueMover {
         return moveSegments(home, position, moveMember);
     }
 
-    private long moveSegments(long home, long position, LongConsumer cells) {
+    private long moveSegments(long home, long position, LongConsumer cellMover) {
         long root = MemberTable.root(home);
         if (root == 0) {
             return 0;
         }
-        long next = segments.move(mover, root, position, BlockMover.BLOCKS_PER_STEP, cells);
+        long next = segments.move(mover, root, position, BlockMover.BLOCKS_PER_STEP, cellMover);
         Memory.putLong(home, segments.root());
         return next;
     }
@@ -54,45 +54,51 @@ final class ValueMover {
     /// refer to the tree, and are 2 × rank + 1.
     long moveScoredTable(long home, long position) {
         if ((position & 1) == 0) {
-            scoredHome = home;
-            long next = moveSegments(home, position, moveScored);
+            scoredTableAddress = home;
+            long next = moveSegments(home, position, moveScoredMember);
             return next == 0 ? 1 : next;
         }
-        long root = ScoredTable.root(home);
+        long root = ScoredTable.treeRoot(home);
         long count = MemberTable.count(home);
         long rank = position >>> 1;
         for (int leaves = 0; leaves < BlockMover.BLOCKS_PER_STEP && rank < count; leaves++) {
             root = tree.move(mover, root, rank);
             rank = tree.rankAfterMove();
         }
-        ScoredTable.setRoot(home, root);
+        ScoredTable.setTreeRoot(home, root);
         return rank < count ? (rank << 1) + 1 : 0;
     }
 
-    long moveChain(long home, int from) {
+    long moveChunkChain(long home, int firstChunkIndex) {
         chunks.open(home, 0, 0);
-        return chunks.move(mover, from, Math.max(BlockMover.BLOCKS_PER_STEP, from / SKIPPED_PER_CHECKED));
+        return chunks.move(
+                mover, firstChunkIndex, Math.max(BlockMover.BLOCKS_PER_STEP, firstChunkIndex / SKIPPED_PER_CHECKED));
     }
 
     long moveStream(long root, long position) {
         if (position == 0) {
             streams.begin();
         }
-        return streams.step(root) ? 1 : 0;
+        return streams.moveNextBlocks(root) ? 1 : 0;
     }
 
     private void moveMember(long cell) {
         long record = Segment.record(Memory.getLong(cell));
-        Segment.exchange(cell, mover.move(record, MemberRecord.bytes(record)));
+        Segment.setEntryRecord(cell, mover.move(record, MemberRecord.bytes(record)));
     }
 
-    private void moveScored(long cell) {
+    private void moveScoredMember(long cell) {
         long record = Segment.record(Memory.getLong(cell));
         long bytes = MemberRecord.bytes(record);
         long copy = mover.copy(record, bytes);
         if (copy != record) {
-            tree.replaceItem(ScoredTable.root(scoredHome), MemberTree.key(MemberTree.score(record)), 0, record, copy);
-            Segment.exchange(cell, copy);
+            tree.replaceItem(
+                    ScoredTable.treeRoot(scoredTableAddress),
+                    MemberTree.sortKeyOf(MemberTree.score(record)),
+                    0,
+                    record,
+                    copy);
+            Segment.setEntryRecord(cell, copy);
             mover.freeIfCopied(record, copy, bytes);
         }
     }

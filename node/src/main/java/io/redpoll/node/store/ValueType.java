@@ -20,15 +20,15 @@ interface ValueType {
     String encodingName(int encoding, long value, int length, EncodingConfig limits);
 
     /// About how many elements an iteration would visit.
-    long extent(int encoding, long value);
+    long estimateElements(int encoding, long value);
 
     /// About how many blocks there are to free.
-    long blocks(int encoding, long value);
+    long estimateBlocks(int encoding, long value);
 
     /// The memory of the blocks.
     ///
     /// @param samples how many members or chunks to measure; the others are assumed to have the same size
-    long bytes(int encoding, long value, long samples);
+    long externalBytes(int encoding, long value, long samples);
 
     /// Frees the blocks; the value is invalid afterwards.
     void free(SlabCache cache, int encoding, long value);

@@ -13,14 +13,14 @@ final class ValueWork {
     private ValueWork() {}
 
     /// One step for each element outside the record, and for each 128 bytes in it.
-    static long extent(long record) {
+    static long readSteps(long record) {
         return KeyRecord.valueLength(record) / BYTES_PER_STEP
                 + ExternalValues.extent(KeyRecord.kind(record), KeyRecord.valueAddress(record));
     }
 
-    /// Like [#extent(long)], but also counts the bytes of the elements.
+    /// Like [#readSteps(long)], but also counts the bytes of the elements.
     static long copySteps(long record) {
-        long steps = extent(record);
+        long steps = readSteps(record);
         return steps > BRIEF_STEPS_MAX
                 ? steps
                 : steps

@@ -47,7 +47,7 @@ final class KeyspaceMirror implements KeyspaceObserver {
     }
 
     private static String payload(Slice key, Access reader) {
-        try (var writer = new RdbWriter().writes(RdbVersion.AUTO, reader.clockMs())) {
+        try (var writer = new RdbWriter().writes(RdbVersion.AUTO, reader.wallClockMs())) {
             var elements = reader.keys().elements(key);
             if (elements == null) {
                 writer.writeTypeAndKey(RdbType.STRING);
@@ -68,7 +68,7 @@ final class KeyspaceMirror implements KeyspaceObserver {
 
     @Override
     public synchronized void databaseEmptied(int database) {
-        databases.keySet().removeIf(each -> database == Keyspace.ALL || each == database);
+        databases.keySet().removeIf(each -> database == Keyspace.ALL_DATABASES || each == database);
     }
 
     @Override

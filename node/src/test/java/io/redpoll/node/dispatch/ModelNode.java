@@ -189,7 +189,7 @@ public final class ModelNode implements AutoCloseable {
                 new StreamInfoCommands(),
                 new BloomFilterCommands(() -> BloomConfig.of(config)),
                 new SelectCommands(keyspace, state),
-                new KeyCommands(keyspace::databases, () -> false),
+                new KeyCommands(keyspace::databaseCount, () -> false),
                 new ObjectCommands(() -> false),
                 new ExpiryCommands(),
                 new ScanCommands(),
@@ -325,8 +325,8 @@ public final class ModelNode implements AutoCloseable {
 
     /// Removes keys that have expired by now, and evicts keys if memory is short.
     public void sweep() {
-        var access = keyspace.access();
-        access.listen(expirer);
+        var access = keyspace.openAccess();
+        access.setListener(expirer);
         expirer.sweep(access);
         access.close();
     }
@@ -447,7 +447,7 @@ public final class ModelNode implements AutoCloseable {
         var content = new Content();
         keyspace.locks().lockAll();
         try {
-            keyspace.showLocked(content, () -> {});
+            keyspace.exportAllLocked(content, () -> {});
         } finally {
             keyspace.locks().unlockAll();
         }
@@ -477,7 +477,9 @@ public final class ModelNode implements AutoCloseable {
             } else if (value.moduleType() == null) { // otherwise, only the digests are compared
                 while (value.next()) {
                     shown.add(latin(value.name())
-                            + (value.type() == Type.HASH ? "=" + latin(value.value()) + until(value.expiresAt()) : "")
+                            + (value.type() == Type.HASH
+                                    ? "=" + latin(value.value()) + until(value.fieldExpiresAtMs())
+                                    : "")
                             + (value.type() == Type.SORTED_SET ? "=" + value.score() : ""));
                 }
             }

@@ -159,7 +159,7 @@ class UnderestimatedWorkTest {
                 locks.unlock(slot);
             }
         });
-        Await.until("the script waits", locks::isWanted);
+        Await.until("the script waits", locks::hasOutOfOrderWaiters);
         var client = loop.client(dispatch);
 
         try {
@@ -485,12 +485,12 @@ class UnderestimatedWorkTest {
             apply("SET {t}" + i + " v PXAT 1", "SETRANGE {t}" + i + " 8000000 x");
         }
         var snapshot = beginSnapshot();
-        var access = keyspace.access();
+        var access = keyspace.openAccess();
 
-        keyspace.expireCycle(access, Clock.SYSTEM.nowMs(), () -> true);
+        keyspace.runExpireCycle(access, Clock.SYSTEM.nowMs(), () -> true);
 
         assertTrue(wasKnown.size() < 5, wasKnown.size() + " values were copied");
-        assertTrue(keyspace.isBehind(access));
+        assertTrue(keyspace.isExpiryBehind(access));
         assertTrue(snapshot.run());
     }
 
@@ -504,7 +504,7 @@ class UnderestimatedWorkTest {
         keyspace.locks().lock(slot);
         assertEquals("", client.ask("GET k"), "it tries again soon");
         client.session.wake();
-        keyspace.locks().keepForLong(slot);
+        keyspace.locks().markHeldForLong(slot);
         assertTrue(client.ask("GET k").startsWith("-BUSY"));
 
         keyspace.locks().unlock(slot);
@@ -531,7 +531,7 @@ class UnderestimatedWorkTest {
         int slot = Slice.of("b").slot();
         keyspace.locks().forLongCommands().lock(slot);
 
-        keyspace.expireCycle(keyspace.access(), Clock.SYSTEM.nowMs(), () -> true);
+        keyspace.runExpireCycle(keyspace.openAccess(), Clock.SYSTEM.nowMs(), () -> true);
 
         keyspace.locks().unlock(slot);
         assertEquals(1, keyspace.size(0));

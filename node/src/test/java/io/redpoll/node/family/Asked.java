@@ -63,7 +63,7 @@ final class Asked {
             command = Objects.requireNonNull(
                     command.subcommand(Slice.of("").point(requests.address(0, 1), requests.length(0, 1))), line);
         }
-        var call = new Call(nobody(DispatchControl.class), keyspace.access(), session, command);
+        var call = new Call(nobody(DispatchControl.class), keyspace.openAccess(), session, command);
         call.begin(session, command, requests, 0);
         try {
             if (!command.accepts(call.count())) {

@@ -75,9 +75,9 @@ class PieceQueueTest {
 
     private static void set(Keyspace keyspace, String value) {
         var key = Slice.of("key");
-        var access = keyspace.access();
+        var access = keyspace.openAccess();
         keyspace.locks().lock(key.slot());
-        access.begin(0, Access.BEFORE_ALL);
+        access.begin(0, Access.BEFORE_ANY_EXPIRY);
         access.strings().set(key, Slice.of(value), Strings.NO_EXPIRY);
         keyspace.locks().unlock(key.slot());
         access.close();

@@ -202,8 +202,8 @@ class RdbLoadTest {
     void expiryTimeZeroIsAfterTheTimeOfAReplay() throws IOException {
         load(bytes("REDIS0003", 0xfe, 0, 0xfd, 0, 0, 0, 0, 1, 1, "l", 1, 1, "v", 0xff), false, keyspace, false);
 
-        var access = keyspace.access();
-        access.begin(0, Access.BEFORE_ALL);
+        var access = keyspace.openAccess();
+        access.begin(0, Access.BEFORE_ANY_EXPIRY);
         assertTrue(access.keys().exists(Slice.of("l")));
     }
 
@@ -288,7 +288,7 @@ class RdbLoadTest {
 
     /// A file with a value of each type, in several encodings.
     private byte[] file() {
-        fill(keyspace.access());
+        fill(keyspace.openAccess());
         var out = new ByteArrayOutputStream();
         try (var rdb = new RdbSnapshotEncoder(
                 keyspace, EvictionPolicy.ALLKEYS_LRU, true, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
@@ -307,41 +307,41 @@ class RdbLoadTest {
     }
 
     private static void fill(Access access) {
-        access.begin(0, Access.BEFORE_ALL);
+        access.begin(0, Access.BEFORE_ANY_EXPIRY);
         access.strings().set(Slice.of("short"), Slice.of("value"), Strings.NO_EXPIRY);
         access.strings().set(Slice.of("number"), Slice.of("-1234"), NOW_MS + 5_000);
         access.strings().set(Slice.of("compressed"), Slice.of("abcd".repeat(30)), Strings.NO_EXPIRY);
         for (int count : new int[] {3, 600}) {
             var name = Slice.of("hash" + count);
-            access.hashes().claim(name);
+            access.hashes().openForWrite(name);
             for (int i = 0; i < count; i++) {
                 access.hashes().put(Slice.of("field" + i), Slice.of("v" + i));
             }
-            access.hashes().changed(Event.HSET);
+            access.hashes().finishChanges(Event.HSET);
         }
-        access.lists().claim(Slice.of("list"));
+        access.lists().openForWrite(Slice.of("list"));
         for (int i = 0; i < 20; i++) {
             access.lists().push(false, Slice.of("element" + i));
         }
-        access.lists().changed(Event.RPUSH);
-        access.sets().claim(Slice.of("numbers"));
+        access.lists().finishChanges(Event.RPUSH);
+        access.sets().openForWrite(Slice.of("numbers"));
         for (int i = 0; i < 10; i++) {
             access.sets().add(Slice.of("" + i * 7_000));
         }
-        access.sets().changed(Event.SADD);
-        access.sortedSets().claim(Slice.of("sorted"));
+        access.sets().finishChanges(Event.SADD);
+        access.sortedSets().openForWrite(Slice.of("sorted"));
         for (int i = 0; i < 200; i++) {
             access.sortedSets().put(Slice.of("member" + i), i / 3.0);
         }
-        access.sortedSets().changed(Event.ZADD);
+        access.sortedSets().finishChanges(Event.ZADD);
         stream(access);
-        access.begin(5, Access.BEFORE_ALL);
+        access.begin(5, Access.BEFORE_ANY_EXPIRY);
         access.strings().set(Slice.of("in-five"), Slice.of("5"), Strings.NO_EXPIRY);
     }
 
     private static void stream(Access access) {
         var streams = access.streams();
-        streams.claim(Slice.of("stream"));
+        streams.openForWrite(Slice.of("stream"));
         streams.create();
         Slice[] words = {Slice.of("f"), Slice.of("v"), Slice.of("g"), Slice.of("12")};
         for (int i = 1; i <= 5; i++) {
@@ -349,32 +349,32 @@ class RdbLoadTest {
         }
         var groups = streams.groups();
         groups.create(Slice.of("group"), new StreamId(3, 3), 3);
-        var group = Objects.requireNonNull(streams.content().group(Slice.of("group")));
+        var group = Objects.requireNonNull(streams.content().findGroup(Slice.of("group")));
         var consumer = groups.createConsumer(group, Slice.of("consumer"), NOW_MS);
-        groups.deliver(group, consumer, 2, 2, NOW_MS, 1);
-        groups.deliver(group, consumer, 3, 3, NOW_MS, 4);
-        streams.changed(Event.XADD);
+        groups.recordDelivery(group, consumer, 2, 2, NOW_MS, 1);
+        groups.recordDelivery(group, consumer, 3, 3, NOW_MS, 4);
+        streams.finishChanges(Event.XADD);
     }
 
     /// A large value may not fit into one buffer. The test also deletes a second large key during the snapshot, which
     /// adds the old value of that key to the snapshot.
     @Test
     void largeValuesAreWrittenInSeveralPieces() throws IOException {
-        var access = keyspace.access();
-        access.begin(0, Access.BEFORE_ALL);
+        var access = keyspace.openAccess();
+        access.begin(0, Access.BEFORE_ANY_EXPIRY);
         var megabyte = Slice.of("x".repeat(1 << 20));
         for (var name : List.of("changed", "kept")) {
-            access.lists().claim(Slice.of(name));
+            access.lists().openForWrite(Slice.of(name));
             for (int i = 0; i < 20; i++) {
                 access.lists().push(false, megabyte);
             }
-            access.lists().changed(Event.RPUSH);
+            access.lists().finishChanges(Event.RPUSH);
         }
         var out = new ByteArrayOutputStream();
         try (var rdb = new RdbSnapshotEncoder(
                 keyspace, EvictionPolicy.NOEVICTION, false, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
             var cut = keyspace.beginSnapshot(rdb, () -> rdb.begin("7.2.4", NOW_MS, null, "", List.of()));
-            access.begin(0, Access.BEFORE_ALL);
+            access.begin(0, Access.BEFORE_ANY_EXPIRY);
             keyspace.locks().lockAll();
             access.keys().delete(Slice.of("changed"));
             keyspace.locks().unlockAll();
@@ -389,8 +389,8 @@ class RdbLoadTest {
         var into = newKeyspace();
         try {
             load(out.toByteArray(), false, into);
-            var loaded = into.access();
-            loaded.begin(0, Access.BEFORE_ALL);
+            var loaded = into.openAccess();
+            loaded.begin(0, Access.BEFORE_ANY_EXPIRY);
             for (var name : List.of("changed", "kept")) {
                 assertTrue(loaded.lists().open(Slice.of(name)));
                 assertEquals(20, loaded.lists().count());

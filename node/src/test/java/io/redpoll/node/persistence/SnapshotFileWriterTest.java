@@ -31,11 +31,11 @@ class SnapshotFileWriterTest {
     }
 
     private void writeAll(String value) {
-        var access = keyspace.access();
+        var access = keyspace.openAccess();
         for (int i = 0; i < KEYS; i++) {
             var key = Slice.of("key" + i);
             keyspace.locks().lock(key.slot());
-            access.begin(0, Access.BEFORE_ALL);
+            access.begin(0, Access.BEFORE_ANY_EXPIRY);
             access.strings().set(key, Slice.of(value.repeat(VALUE_BYTES)), Strings.NO_EXPIRY);
             keyspace.locks().unlock(key.slot());
         }

@@ -206,12 +206,12 @@ public final class TestNode implements AutoCloseable {
             var users = new Users(new AclLog(() -> 0, session -> "", clock, new AuditLog()), () -> false);
             var kind = state.isClusterEnabled() ? PeerRights.ServerKind.CLUSTER_NODE : PeerRights.ServerKind.NODE;
             var families = new ArrayList<Family>(List.of(
-                    new ClientCommands(sessions, users, keyspace.databases(), () -> false),
+                    new ClientCommands(sessions, users, keyspace.databaseCount(), () -> false),
                     new SelectCommands(keyspace, state),
                     new StringCommands(() -> 512L << 20),
                     new ListCommands(),
                     new BlockingListCommands(),
-                    new KeyCommands(keyspace::databases, state::isClusterEnabled),
+                    new KeyCommands(keyspace::databaseCount, state::isClusterEnabled),
                     new HashCommands(),
                     new HashExpiryCommands(),
                     new ExpiryCommands(),

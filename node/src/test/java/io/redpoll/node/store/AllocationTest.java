@@ -17,7 +17,7 @@ class AllocationTest {
 
     /// Reads keys, overwrites them with the same and with other lengths, deletes and creates them.
     @Test
-    void warmReadsAndWritesAllocateNothing() {
+    void readsAndWritesAllocateNothingAfterWarmUp() {
         try (var store = new TestStore()) {
             var keys = new Slice[KEYS];
             for (int i = 0; i < KEYS; i++) {
@@ -30,7 +30,7 @@ class AllocationTest {
 
     /// Packed hashes, tables, and hashes with fields that expire.
     @Test
-    void warmHashesAllocateNothing() {
+    void hashOperationsAllocateNothingAfterWarmUp() {
         try (var store = new TestStore()) {
             var keys = new Slice[KEYS];
             for (int i = 0; i < KEYS; i++) {
@@ -68,12 +68,12 @@ class AllocationTest {
             access.begin(0, store.nowMs + number);
             int slot = key.slot();
             locks.lock(slot);
-            hashes.claim(key);
+            hashes.openForWrite(key);
             hashes.put(field, values[i % 2 == 0 ? 0 : number % 3]);
             if (i % 3 == 0) {
                 hashes.expireAt(field, store.nowMs + number + 5);
             }
-            hashes.changed(Event.HSET);
+            hashes.finishChanges(Event.HSET);
             hashes.open(key);
             var value = hashes.get(field);
             read += value == null ? 0 : value.length();
@@ -86,7 +86,7 @@ class AllocationTest {
         var access = store.access;
         var locks = store.keyspace.locks();
         long read = 0;
-        access.touch(keys, keys.length);
+        access.prefetch(keys, keys.length);
         for (var key : keys) {
             access.begin(0, store.nowMs + number);
             int slot = key.slot();

@@ -22,12 +22,12 @@ class BitmapsTest {
     private final Bitmaps bitmaps = store.access.bitmaps();
 
     @AfterEach
-    void nothingLeaks() {
+    void assertNothingLeaks() {
         store.close();
     }
 
     private int set(String key, long offset, int bit) {
-        return store.with(key, slice -> bitmaps.set(slice, offset, bit));
+        return store.with(key, slice -> bitmaps.setBit(slice, offset, bit));
     }
 
     @Test
@@ -50,7 +50,7 @@ class BitmapsTest {
     }
 
     @Test
-    void expiryStays() {
+    void changingBitsKeepsTheExpiry() {
         store.set("k", "a", 2_000_000);
         set("k", 1000, 1);
         assertEquals(2_000_000, store.expiresAt("k"));
@@ -60,15 +60,15 @@ class BitmapsTest {
     void writableValueIsLongEnough() {
         store.set("k", "abc");
         store.<Integer>with("k", key -> {
-            var value = bitmaps.writable(key, 33);
+            var value = bitmaps.beginEdit(key, 33);
             assertEquals("abc\0\0", TestStore.text(value));
-            bitmaps.written(key, false);
+            bitmaps.endEdit(key, false);
             return store.access.changes();
         });
         assertEquals(1, store.access.changes());
         store.<Integer>with("k", key -> {
-            bitmaps.writable(key, 8);
-            bitmaps.written(key, false);
+            bitmaps.beginEdit(key, 8);
+            bitmaps.endEdit(key, false);
             return 0;
         });
         assertEquals(0, store.access.changes());
@@ -93,9 +93,9 @@ class BitmapsTest {
         return store.with(TAG + target, key -> {
             bitmaps.begin();
             for (var source : sources) {
-                bitmaps.source(store.slice(TAG + source));
+                bitmaps.addSource(store.slice(TAG + source));
             }
-            return bitmaps.combine(operation, key);
+            return bitmaps.combineSourcesInto(operation, key);
         });
     }
 

@@ -32,9 +32,9 @@ class BitsTest {
                 one = model.get(i) ? i : one;
                 zero = model.get(i) ? zero : i;
             }
-            assertEquals(count, Bits.count(slice.address(), from, to));
-            assertEquals(one, Bits.position(slice.address(), 1, from, to));
-            assertEquals(zero, Bits.position(slice.address(), 0, from, to));
+            assertEquals(count, Bits.countSetBits(slice.address(), from, to));
+            assertEquals(one, Bits.indexOfFirst(slice.address(), 1, from, to));
+            assertEquals(zero, Bits.indexOfFirst(slice.address(), 0, from, to));
         }
     }
 
@@ -52,7 +52,7 @@ class BitsTest {
             for (int i = 0; i < bits; i++) {
                 expected = (expected << 1) | (model.get(offset + i) ? 1 : 0);
             }
-            assertEquals(expected, Bits.field(slice.address(), bytes.length, offset, bits));
+            assertEquals(expected, Bits.getField(slice.address(), bytes.length, offset, bits));
             if (offset + bits > bytes.length * 8) {
                 continue;
             }

@@ -18,35 +18,35 @@ class DatabaseTest {
     void manyDatabasesTakeLittleHeap() {
         long bytes = Allocations.bytesOf(() -> {
             for (int number = 0; number < 1000; number++) {
-                assertEquals(ExpiryTime.NEVER, new Database(number, alarm).earliest());
+                assertEquals(ExpiryTime.NEVER, new Database(number, alarm).earliestExpiryMs());
             }
         });
         assertTrue(bytes < 10 << 20, bytes + " bytes");
     }
 
     @Test
-    void highDatabaseReleasesItsArraysWhenItIsEmptied() {
+    void highNumberedDatabaseReleasesItsArraysWhenEmptied() {
         var first = new Database(0, alarm);
         var last = new Database(999, alarm);
         first.earliest.set(HashSlot.COUNT - 1, 5);
-        last.take(first);
-        assertEquals(ExpiryTime.NEVER, first.earliest());
-        assertEquals(5, last.earliest());
+        last.takeContentFrom(first);
+        assertEquals(ExpiryTime.NEVER, first.earliestExpiryMs());
+        assertEquals(5, last.earliestExpiryMs());
         assertFalse(last.earliest.isUnused());
-        last.detach();
+        last.detachTables();
         assertTrue(last.earliest.isUnused());
-        assertEquals(ExpiryTime.NEVER, last.earliest());
+        assertEquals(ExpiryTime.NEVER, last.earliestExpiryMs());
     }
 
     @Test
-    void exchangeWritesNoPages() {
+    void swappingDatabasesWritesNoPages() {
         var one = new Database(998, alarm);
         var other = new Database(999, alarm);
         one.earliest.set(0, 5);
 
-        one.exchange(other);
+        one.swapContentWith(other);
 
-        assertEquals(5, other.earliest());
+        assertEquals(5, other.earliestExpiryMs());
         assertTrue(one.earliest.isUnused());
     }
 

@@ -43,7 +43,7 @@ class DefragmenterTest {
 
     /// Runs until further rounds are not worthwhile.
     private static void run(Defragmenter defragmenter) {
-        while (defragmenter.round()) {
+        while (defragmenter.runRound()) {
             Thread.onSpinWait();
         }
     }
@@ -61,7 +61,7 @@ class DefragmenterTest {
     }
 
     @Test
-    void cacheEvictsForFreeSpaceUntilItIsReturned() {
+    void fragmentationCausesEvictionUntilItIsCompacted() {
         try (var store = new TestStore(slab)) {
             var value = "v".repeat(20_000);
             for (int i = 0; i < 10_000; i++) {
@@ -102,7 +102,7 @@ class DefragmenterTest {
             var defragmenter = new Defragmenter(
                     store.keyspace, slab, store.config, () -> {}, _ -> LockSupport.parkNanos(1_000_000_000));
 
-            assertTrue(assertTimeoutPreemptively(Duration.ofSeconds(60), () -> defragmenter.round()));
+            assertTrue(assertTimeoutPreemptively(Duration.ofSeconds(60), () -> defragmenter.runRound()));
         }
     }
 
@@ -193,7 +193,7 @@ class DefragmenterTest {
             }
             mover.join();
 
-            assertTrue(defragmenter.statistics().moved() > 0, "something was moved");
+            assertTrue(defragmenter.statistics().blocksMoved() > 0, "something was moved");
             assertEquals(new TreeMap<>(fields), fieldsOf(store, fields));
             assertEquals(elements, elementsOf(store, elements.size()));
             assertEquals(inOrder(scores), membersOf(store));
@@ -219,7 +219,7 @@ class DefragmenterTest {
 
     @Test
     @Needs(TIME)
-    void snapshotHasEachKeyOnceAlthoughTheyMove() {
+    void snapshotHasEachKeyOnceWhileKeysAreMoved() {
         try (var store = new TestStore(slab)) {
             fillSparsely(store);
             var saved = new ArrayList<String>();
@@ -288,7 +288,7 @@ class DefragmenterTest {
     private static void addPendingEntry(TestStore store, String name, int number) {
         store.test(name, key -> {
             var streams = store.access.streams();
-            if (!streams.claim(key)) {
+            if (!streams.openForWrite(key)) {
                 streams.create();
                 streams.groups().create(store.slice("group"), StreamId.MIN, 0);
                 streams.producerIds().configure(0, 10_000);
@@ -296,9 +296,9 @@ class DefragmenterTest {
             streams.append(new StreamId(number, 0), _ -> store.slice("x".repeat(60)), 0, 1);
             var group = streams.content().group(0);
             var owner = store.slice("consumer " + number % 3);
-            var consumer = group.consumer(owner);
+            var consumer = group.findConsumer(owner);
             consumer = consumer == null ? streams.groups().createConsumer(group, owner, number) : consumer;
-            streams.groups().deliver(group, consumer, number, 0, number, 1);
+            streams.groups().recordDelivery(group, consumer, number, 0, number, 1);
             streams.producerIds().add(owner, store.slice("id " + number), new StreamId(FUTURE_MS + number, 0));
             return true;
         });
@@ -313,15 +313,19 @@ class DefragmenterTest {
                 found.add("entry " + entries.ms());
             }
             var group = streams.content().group(0);
-            for (int i = -1; i < group.consumers(); i++) {
-                for (var pending = i < 0 ? group.pending() : group.consumer(i).pending(); pending.next(); ) {
-                    found.add(pending.ms() + " " + pending.deliveredMs() + " " + TestStore.text(pending.consumer()));
+            for (int i = -1; i < group.consumerCount(); i++) {
+                for (var pending = i < 0
+                                ? group.pendingEntries()
+                                : group.consumer(i).pendingEntries();
+                        pending.next(); ) {
+                    found.add(
+                            pending.ms() + " " + pending.deliveredMs() + " " + TestStore.text(pending.consumerName()));
                 }
             }
             var producers = Objects.requireNonNull(streams.content().producers());
             for (int i = 0; i < producers.count(); i++) {
-                producers.forEach(i, (producer, id, entry) -> {
-                    assertEquals(entry, streams.producerIds().find(producer, id));
+                producers.forEachId(i, (producer, id, entry) -> {
+                    assertEquals(entry, streams.producerIds().findEntryId(producer, id));
                     found.add(TestStore.text(producer) + " " + TestStore.text(id) + " " + entry);
                 });
             }
@@ -332,7 +336,7 @@ class DefragmenterTest {
 
     private static void putScore(TestStore store, Map<String, Double> scores, String member, double score) {
         store.test("z", key -> {
-            store.access.sortedSets().claim(key);
+            store.access.sortedSets().openForWrite(key);
             store.access.sortedSets().put(Slice.of(member), score);
             return true;
         });
@@ -341,7 +345,7 @@ class DefragmenterTest {
 
     private static void putField(TestStore store, Map<String, String> fields, String field, String value) {
         store.test("h", key -> {
-            store.access.hashes().claim(key);
+            store.access.hashes().openForWrite(key);
             return store.access.hashes().put(Slice.of(field), Slice.of(value));
         });
         fields.put(field, value);
@@ -349,7 +353,7 @@ class DefragmenterTest {
 
     private static void push(TestStore store, List<String> elements, String element) {
         store.test("l", key -> {
-            store.access.lists().claim(key);
+            store.access.lists().openForWrite(key);
             store.access.lists().push(false, Slice.of(element));
             return true;
         });
@@ -358,11 +362,11 @@ class DefragmenterTest {
 
     private static void remove(TestStore store, Map<String, Double> scores, Map<String, String> fields, String member) {
         store.test("z", key -> {
-            store.access.sortedSets().claim(key);
+            store.access.sortedSets().openForWrite(key);
             return store.access.sortedSets().remove(Slice.of(member));
         });
         store.test("h", key -> {
-            store.access.hashes().claim(key);
+            store.access.hashes().openForWrite(key);
             return store.access.hashes().remove(Slice.of(member));
         });
         scores.remove(member);
@@ -409,7 +413,7 @@ class DefragmenterTest {
         store.test("z", key -> {
             var sets = store.access.sortedSets();
             assertTrue(sets.open(key));
-            sets.walk(0, false);
+            sets.beginIteration(0, false);
             while (sets.next()) {
                 found.add(sets.score() + " " + TestStore.text(sets.member()));
                 assertEquals(found.size() - 1, sets.rank(Slice.of(TestStore.text(sets.member()))));

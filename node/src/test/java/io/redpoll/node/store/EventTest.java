@@ -16,17 +16,17 @@ final class EventTest {
     private final List<String> heard = new ArrayList<>();
 
     @BeforeEach
-    void listen() {
-        store.access.watching(true);
-        store.access.listen(new KeyChangeListener() {
+    void registerListener() {
+        store.access.setReportsChanges(true);
+        store.access.setListener(new KeyChangeListener() {
             @Override
             public void changed(int database, Slice key, Event event) {
-                heard.add(event.word + " " + key);
+                heard.add(event.wireName + " " + key);
             }
 
             @Override
             public void onEvent(int database, Slice key, Event event) {
-                heard.add("(" + event.word + " " + key + ")");
+                heard.add("(" + event.wireName + " " + key + ")");
             }
 
             @Override
@@ -102,7 +102,7 @@ final class EventTest {
     void onlyReadCommandsReportKeyMisses() {
         store.get("k");
         hears();
-        store.access.reading(true);
+        store.access.setReadCommand(true);
         store.get("k");
         hears("(keymiss k)");
         assertEquals(0, store.access.changes());
@@ -115,7 +115,7 @@ final class EventTest {
         store.nowMs++;
         assertEquals(null, store.get("k"));
         hears();
-        store.access.reaping(true);
+        store.access.setReadsRemoveExpiredKeys(true);
         assertEquals(null, store.get("k"));
         hears("[EXPIRED k]");
         assertEquals(0, store.keyspace.size(0));

@@ -31,7 +31,7 @@ class EvictionTest {
     private int generation;
 
     @AfterEach
-    void nothingLeaks() {
+    void assertNothingLeaks() {
         store.close();
     }
 
@@ -81,7 +81,7 @@ class EvictionTest {
         for (int i = 0; i < 100; i++) {
             store.set("{t}volatile" + i, "", expiresAtMs);
             assertFalse(store.keyspace.evictExactly(store.access));
-            assertEquals(0, store.keyspace.volatileKeys(0));
+            assertEquals(0, store.keyspace.volatileKeyCount(0));
         }
     }
 
@@ -104,7 +104,7 @@ class EvictionTest {
     void aSlotThatIsReleasedAfterTheLimitWasLiftedKeepsItsKeys() {
         store.config.evictionPolicy(EvictionPolicy.ALLKEYS_RANDOM);
         fill();
-        store.keyspace.retain(slot -> {
+        store.keyspace.retainSlots(slot -> {
             store.config.maxmemoryBytes(0);
             return false;
         });
@@ -255,14 +255,14 @@ class EvictionTest {
         }
         assertFalse(store.keyspace.evictExactly(store.access));
         assertNotNull(store.get("a"));
-        assertEquals(0, store.keyspace.volatileKeys(0));
+        assertEquals(0, store.keyspace.volatileKeyCount(0));
     }
 
     @Test
     void limitHoldsWhileMemoryIsFreedInTheBackground() throws InterruptedException {
         fill();
         var end = new CountDownLatch(1);
-        store.keyspace.reclaimer().inBackground(1, _ -> {
+        store.keyspace.reclaimer().runInBackground(1, _ -> {
             try {
                 end.await();
             } catch (InterruptedException e) {

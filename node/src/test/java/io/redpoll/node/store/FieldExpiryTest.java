@@ -29,8 +29,8 @@ class FieldExpiryTest {
     private int manyTold;
 
     @BeforeEach
-    void listen() {
-        store.access.listen(new KeyChangeListener() {
+    void registerListener() {
+        store.access.setListener(new KeyChangeListener() {
             @Override
             public void changed(int database, Slice key, Event event) {}
 
@@ -61,33 +61,33 @@ class FieldExpiryTest {
     }
 
     @AfterEach
-    void nothingLeaks() {
+    void assertNothingLeaks() {
         store.close();
     }
 
     private boolean put(String key, String field, String value) {
         return store.test(key, slice -> {
-            hashes.claim(slice);
+            hashes.openForWrite(slice);
             boolean isNew = hashes.put(Slice.of(field), Slice.of(value));
-            hashes.changed(Event.HSET);
+            hashes.finishChanges(Event.HSET);
             return isNew;
         });
     }
 
     private void replace(String key, String field, String value) {
         store.with(key, slice -> {
-            hashes.claim(slice);
+            hashes.openForWrite(slice);
             hashes.putKeepingExpiry(Slice.of(field), Slice.of(value));
-            hashes.changed(Event.HINCRBY);
+            hashes.finishChanges(Event.HINCRBY);
             return 0;
         });
     }
 
     private boolean remove(String key, String field) {
         return store.test(key, slice -> {
-            hashes.claim(slice);
+            hashes.openForWrite(slice);
             boolean removed = hashes.remove(Slice.of(field));
-            hashes.changed(Event.HDEL);
+            hashes.finishChanges(Event.HDEL);
             return removed;
         });
     }
@@ -95,11 +95,11 @@ class FieldExpiryTest {
     /// Sets the expiry time of a field; returns whether the field exists.
     private boolean expireAt(String key, String field, long atMs) {
         return store.test(key, slice -> {
-            hashes.claim(slice);
+            hashes.openForWrite(slice);
             boolean exists = hashes.has(Slice.of(field));
             if (exists) {
                 hashes.expireAt(Slice.of(field), atMs);
-                hashes.changed(Event.HEXPIRE);
+                hashes.finishChanges(Event.HEXPIRE);
             }
             return exists;
         });
@@ -107,9 +107,9 @@ class FieldExpiryTest {
 
     private boolean persist(String key, String field) {
         return store.test(key, slice -> {
-            hashes.claim(slice);
+            hashes.openForWrite(slice);
             boolean expired = hashes.persist(Slice.of(field));
-            hashes.changed(Event.HPERSIST);
+            hashes.finishChanges(Event.HPERSIST);
             return expired;
         });
     }
@@ -123,7 +123,7 @@ class FieldExpiryTest {
 
     private String encoding(String key) {
         return String.valueOf(store.<String>with(
-                key, slice -> String.valueOf(store.access.keys().encoding(slice))));
+                key, slice -> String.valueOf(store.access.keys().encodingName(slice))));
     }
 
     private boolean exists(String key) {
@@ -153,7 +153,7 @@ class FieldExpiryTest {
             assertEquals(content, scanned);
             content.forEach((field, value) -> assertEquals(value, String.valueOf(hashes.get(Slice.of(field)))));
             for (int i = 0; i < 10; i++) {
-                hashes.random(
+                hashes.visitRandomField(
                         (field, value) -> assertEquals(content.get(TestStore.text(field)), TestStore.text(value)));
             }
             return content;
@@ -162,8 +162,8 @@ class FieldExpiryTest {
 
     private void sweep() {
         do {
-            store.keyspace.expireCycle(store.access, store.nowMs);
-        } while (store.keyspace.isBehind(store.access));
+            store.keyspace.runExpireCycle(store.access, store.nowMs);
+        } while (store.keyspace.isExpiryBehind(store.access));
     }
 
     @Test
@@ -256,11 +256,11 @@ class FieldExpiryTest {
         assertEquals(store.nowMs + 10, expiresAt("h", "a"));
         put("h", "a", "2");
         assertEquals(-1, expiresAt("h", "a"));
-        assertEquals(1, store.keyspace.timedHashes(0));
+        assertEquals(1, store.keyspace.fieldExpiryHashCount(0));
         replace("h", "b", "2");
         assertTrue(persist("h", "b"));
         assertFalse(persist("h", "b"));
-        assertEquals(0, store.keyspace.timedHashes(0));
+        assertEquals(0, store.keyspace.fieldExpiryHashCount(0));
         store.nowMs += 100;
         sweep();
         assertEquals(Map.of("a", "2", "b", "2"), content("h"));
@@ -279,7 +279,7 @@ class FieldExpiryTest {
         assertEquals(2, content("h").size());
         long earliest = store.with("h", slice -> {
             assertTrue(hashes.open(slice));
-            return hashes.elements().earliest();
+            return hashes.elements().earliestFieldExpiryMs();
         });
         assertEquals(at, earliest);
         assertEquals(List.of(), expired);
@@ -297,7 +297,7 @@ class FieldExpiryTest {
             expireAt("{t}" + i, "goes", store.nowMs + 1 + i % 10);
         }
         put("large", "stays", "v");
-        assertEquals(1001, store.keyspace.timedHashes(0));
+        assertEquals(1001, store.keyspace.fieldExpiryHashCount(0));
         for (int tick = 1; tick <= 10; tick++) {
             told = 0;
             store.nowMs++;
@@ -306,7 +306,7 @@ class FieldExpiryTest {
         }
         assertEquals(Map.of("stays", "v"), content("large"));
         assertEquals(Map.of("stays", "v"), content("{t}17"));
-        assertEquals(0, store.keyspace.timedHashes(0));
+        assertEquals(0, store.keyspace.fieldExpiryHashCount(0));
         assertEquals(1001, store.keyspace.size(0));
     }
 
@@ -317,13 +317,13 @@ class FieldExpiryTest {
             expireAt("h", "field" + i, store.nowMs + 1);
         }
         store.nowMs++;
-        store.keyspace.expireCycle(store.access, store.nowMs);
-        assertTrue(store.keyspace.isBehind(store.access));
+        store.keyspace.runExpireCycle(store.access, store.nowMs);
+        assertTrue(store.keyspace.isExpiryBehind(store.access));
         assertTrue(told >= 1000 && told < 2002, "removed at once: " + told);
         sweep();
         assertEquals(20_000, told);
         assertEquals(0, store.keyspace.size(0));
-        assertEquals(0, store.keyspace.timedHashes(0));
+        assertEquals(0, store.keyspace.fieldExpiryHashCount(0));
     }
 
     @Test
@@ -341,12 +341,12 @@ class FieldExpiryTest {
             store.keyspace.locks().unlockAll();
         }
         store.rename("h", "renamed");
-        assertEquals(2, store.keyspace.timedHashes(0));
-        assertEquals(1, store.keyspace.timedHashes(1));
+        assertEquals(2, store.keyspace.fieldExpiryHashCount(0));
+        assertEquals(1, store.keyspace.fieldExpiryHashCount(1));
         store.access.begin(0, store.nowMs);
         store.keyspace.locks().lockAll();
         store.access.keys().move(store.slice("renamed"), 2);
-        store.keyspace.exchangeLocked(1, 3);
+        store.keyspace.swapDatabasesLocked(1, 3);
         store.keyspace.locks().unlockAll();
         store.nowMs += 10;
         sweep();
@@ -357,7 +357,7 @@ class FieldExpiryTest {
         store.database = 2;
         assertEquals(Map.of("b", "2"), content("renamed"));
         for (int database = 0; database < 4; database++) {
-            assertEquals(0, store.keyspace.timedHashes(database));
+            assertEquals(0, store.keyspace.fieldExpiryHashCount(database));
         }
     }
 
@@ -382,7 +382,7 @@ class FieldExpiryTest {
         store.nowMs += 10;
         sweep();
         assertEquals(0, store.keyspace.size(0));
-        assertEquals(0, store.keyspace.timedHashes(0));
+        assertEquals(0, store.keyspace.fieldExpiryHashCount(0));
         assertEquals(
                 2, expired.stream().filter(text -> text.startsWith("EXPIRED")).count());
     }
@@ -392,7 +392,7 @@ class FieldExpiryTest {
         put("h", "a", "1");
         expireAt("h", "a", store.nowMs + 10);
         store.keyspace.flush(0, () -> {});
-        assertEquals(0, store.keyspace.timedHashes(0));
+        assertEquals(0, store.keyspace.fieldExpiryHashCount(0));
         put("h", "a", "1");
         store.nowMs += 10;
         sweep();
@@ -423,7 +423,7 @@ class FieldExpiryTest {
     }
 
     private long bytes(String key) {
-        return store.with(key, slice -> store.access.keys().bytes(slice, Long.MAX_VALUE));
+        return store.with(key, slice -> store.access.keys().memoryUsageBytes(slice, Long.MAX_VALUE));
     }
 
     @Test
@@ -441,7 +441,7 @@ class FieldExpiryTest {
                     @Override
                     public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
                         while (value.next()) {
-                            seen.put(TestStore.text(value.name()), value.expiresAt());
+                            seen.put(TestStore.text(value.name()), value.fieldExpiresAtMs());
                         }
                     }
                 },
@@ -460,7 +460,7 @@ class FieldExpiryTest {
     }
 
     @RepeatedTest(20)
-    void behavesAsAMapOfMapsWithTimes(RepetitionInfo repetition) {
+    void hashesWithFieldExpiryAgreeWithTheModel(RepetitionInfo repetition) {
         var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         int fields = 1 + random.nextInt(random.nextBoolean() ? 20 : 3000);
         var model = new HashMap<String, TreeMap<String, Timed>>();
@@ -512,7 +512,7 @@ class FieldExpiryTest {
                         .filter(hash -> hash.values().stream()
                                 .anyMatch(timed -> timed.at != Strings.NO_EXPIRY && timed.isThere(store.nowMs)))
                         .count(),
-                store.keyspace.timedHashes(0));
+                store.keyspace.fieldExpiryHashCount(0));
     }
 
     private long expected(@Nullable Timed timed) {
@@ -550,19 +550,19 @@ class FieldExpiryTest {
     }
 
     @Test
-    void longKeyLimitsTheGroupsOfFieldsInOneCycle() {
+    void longKeyLimitsTheFieldBatchesPerExpireCycle() {
         var key = "k".repeat(1 << 20);
         for (int i = 0; i < 3; i++) {
             var field = "f".repeat(65_535) + i;
             put(key, field, "v");
             expireAt(key, field, store.nowMs + 1);
         }
-        store.access.listen(KeyChangeListener.IGNORED);
+        store.access.setListener(KeyChangeListener.NO_OP);
 
-        store.keyspace.expireCycle(store.access, store.nowMs + 1);
+        store.keyspace.runExpireCycle(store.access, store.nowMs + 1);
 
         assertEquals(2, content(key).size());
-        assertTrue(store.keyspace.isBehind(store.access));
+        assertTrue(store.keyspace.isExpiryBehind(store.access));
     }
 
     @Test
@@ -570,9 +570,9 @@ class FieldExpiryTest {
         for (int i = 0; i < 6; i++) {
             store.set("{a}" + "k".repeat(1 << 20) + i, "v", store.nowMs + 1);
         }
-        store.access.listen(KeyChangeListener.IGNORED);
+        store.access.setListener(KeyChangeListener.NO_OP);
 
-        assertEquals(4, store.keyspace.expireCycle(store.access, store.nowMs + 1));
-        assertEquals(2, store.keyspace.expireCycle(store.access, store.nowMs + 1));
+        assertEquals(4, store.keyspace.runExpireCycle(store.access, store.nowMs + 1));
+        assertEquals(2, store.keyspace.runExpireCycle(store.access, store.nowMs + 1));
     }
 }

@@ -21,24 +21,24 @@ class HashesTest {
     private final Hashes hashes = store.access.hashes();
 
     @AfterEach
-    void nothingLeaks() {
+    void assertNothingLeaks() {
         store.close();
     }
 
     private boolean put(String key, String field, String value) {
         return store.test(key, slice -> {
-            hashes.claim(slice);
+            hashes.openForWrite(slice);
             boolean isNew = hashes.put(Slice.of(field), Slice.of(value));
-            hashes.changed(Event.HSET);
+            hashes.finishChanges(Event.HSET);
             return isNew;
         });
     }
 
     private boolean remove(String key, String field) {
         return store.test(key, slice -> {
-            hashes.claim(slice);
+            hashes.openForWrite(slice);
             boolean removed = hashes.remove(Slice.of(field));
-            hashes.changed(Event.HDEL);
+            hashes.finishChanges(Event.HDEL);
             return removed;
         });
     }
@@ -49,7 +49,7 @@ class HashesTest {
 
         put("k", "f", "v".repeat(600_000));
 
-        assertEquals("hashtable", store.with("k", store.access.keys()::encoding));
+        assertEquals("hashtable", store.with("k", store.access.keys()::encodingName));
     }
 
     /// The two values need records of different size classes.
@@ -133,7 +133,7 @@ class HashesTest {
     }
 
     @RepeatedTest(30)
-    void behavesAsAMapOfMaps(RepetitionInfo repetition) {
+    void hashesAgreeWithTheModel(RepetitionInfo repetition) {
         var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         store.limits(
                 "hash-max-listpack-entries", random.nextInt(40), "hash-max-listpack-value", 10 + random.nextInt(60));

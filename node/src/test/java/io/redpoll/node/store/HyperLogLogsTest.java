@@ -54,7 +54,7 @@ class HyperLogLogsTest {
     }
 
     @Test
-    void addingAKnownElementIsNoChange() {
+    void addingAKnownElementChangesNothing() {
         assertTrue(add("k", "a", "b", "c"));
         assertFalse(add("k", "a", "b", "c"));
         assertEquals(0, store.access.changes());
@@ -80,7 +80,7 @@ class HyperLogLogsTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     @Rotates
-    void bothEncodingsCountAlike(long seed) {
+    void sparseAndDenseEncodingsGiveTheSameCount(long seed) {
         var random = new SplittableRandom(Seed.of(seed));
         sparseBytesMax(1 << 20);
         add("dense");
@@ -99,8 +99,8 @@ class HyperLogLogsTest {
         for (int i = 0; i < HyperLogLogSketch.REGISTERS; i++) {
             int index = i;
             assertEquals(
-                    store.<Integer>with("dense", key -> sketches.register(key, index)),
-                    store.<Integer>with("sparse", key -> sketches.register(key, index)));
+                    store.<Integer>with("dense", key -> sketches.denseRegister(key, index)),
+                    store.<Integer>with("sparse", key -> sketches.denseRegister(key, index)));
         }
     }
 
@@ -139,10 +139,11 @@ class HyperLogLogsTest {
     void stringThatIsNotASketchIsRefused() {
         store.set("k", "not a sketch at all");
         var refused = assertThrows(InvalidHyperLogLogException.class, () -> add("k", "a"));
-        assertEquals(InvalidHyperLogLogException.NONE, refused);
+        assertEquals(InvalidHyperLogLogException.NOT_A_HYPERLOGLOG, refused);
         assertEquals("not a sketch at all", store.get("k"));
         assertEquals(
-                InvalidHyperLogLogException.NONE, assertThrows(InvalidHyperLogLogException.class, () -> count("k")));
+                InvalidHyperLogLogException.NOT_A_HYPERLOGLOG,
+                assertThrows(InvalidHyperLogLogException.class, () -> count("k")));
     }
 
     @Test

@@ -10,11 +10,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KeyRecordTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 65_535, 65_536})
-    void nameThatIs65536BytesLongerIsAnotherKey(int length) {
+    void keysWhoseLengthsDifferBy65536AreDistinct(int length) {
         try (var arena = Arena.ofConfined()) {
             long record = arena.allocate(200_000).address();
             long zeros = arena.allocate(200_000).address();
-            KeyRecord.write(record, 0, KeyRecord.options(length, 0, false, false), length, 0, 0, 0, 0);
+            KeyRecord.write(record, 0, KeyRecord.optionsFor(length, 0, false, false), length, 0, 0, 0, 0);
 
             assertTrue(KeyRecord.hasKey(record, zeros, length));
             assertFalse(KeyRecord.hasKey(record, zeros, length + 65_536));

@@ -50,12 +50,12 @@ class KeysTest {
         assertEquals(-1, store.expiresAt("k"));
         assertFalse(store.test("k", keys::persist));
         assertTrue(store.test("k", key -> keys.expireAt(key, 2_000_000)));
-        assertEquals(1, store.keyspace.volatileKeys(0));
+        assertEquals(1, store.keyspace.volatileKeyCount(0));
         assertTrue(store.test("k", key -> keys.expireAt(key, 3_000_000)));
         assertEquals(3_000_000, store.expiresAt("k"));
         assertTrue(store.test("k", keys::persist));
         assertEquals("v", store.get("k"));
-        assertEquals(0, store.keyspace.volatileKeys(0));
+        assertEquals(0, store.keyspace.volatileKeyCount(0));
         assertTrue(store.test("k", key -> keys.expireAt(key, -5)));
         assertNull(store.get("k"));
     }
@@ -69,7 +69,7 @@ class KeysTest {
         assertEquals("1", store.get("b"));
         assertEquals(2_000_000, store.expiresAt("b"));
         assertEquals(1, store.keyspace.size(0));
-        assertEquals(1, store.keyspace.volatileKeys(0));
+        assertEquals(1, store.keyspace.volatileKeyCount(0));
         assertFalse(store.rename("a", "b"));
         assertTrue(store.rename("b", "b"));
         assertEquals(0, store.access.changes());
@@ -92,12 +92,12 @@ class KeysTest {
         store.set("k", "v");
         store.nowMs += 5000;
         assertEquals(5, (long) store.with("k", keys::idleSeconds));
-        store.access.touching(false);
+        store.access.setMarksKeysUsed(false);
         store.get("k");
         assertEquals(5, (long) store.with("k", keys::idleSeconds));
         assertTrue(store.test("k", keys::touch));
         assertEquals(0, (long) store.with("k", keys::idleSeconds));
-        store.access.touching(true);
+        store.access.setMarksKeysUsed(true);
         store.nowMs += 3000;
         store.get("k");
         assertEquals(0, (long) store.with("k", keys::idleSeconds));
@@ -120,12 +120,12 @@ class KeysTest {
         store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRM);
         store.set("k", "v");
         store.nowMs += 5000;
-        store.access.reading(true);
-        store.access.touching(true);
+        store.access.setReadCommand(true);
+        store.access.setMarksKeysUsed(true);
         store.get("k");
         assertEquals(5, (long) store.with("k", keys::idleSeconds));
-        store.access.reading(false);
-        store.access.touching(true);
+        store.access.setReadCommand(false);
+        store.access.setMarksKeysUsed(true);
         store.set("k", "w");
         assertEquals(0, (long) store.with("k", keys::idleSeconds));
     }
@@ -145,15 +145,15 @@ class KeysTest {
     @Test
     void removalIsReportedBeforeTheChange() {
         var heard = new ArrayList<String>();
-        store.access.listen(new KeyChangeListener() {
+        store.access.setListener(new KeyChangeListener() {
             @Override
             public void changed(int database, Slice key, Event event) {
-                heard.add(event.word + " " + key);
+                heard.add(event.wireName + " " + key);
             }
 
             @Override
             public void onEvent(int database, Slice key, Event event) {
-                heard.add("(" + event.word + " " + key + ")");
+                heard.add("(" + event.wireName + " " + key + ")");
             }
 
             @Override
@@ -165,7 +165,7 @@ class KeysTest {
             public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {}
         });
         store.set("k", "1", store.nowMs + 1);
-        store.access.watching(true);
+        store.access.setReportsChanges(true);
         store.nowMs += 1;
         store.set("k", "2");
         assertFalse(store.delete("missing"));
@@ -173,7 +173,7 @@ class KeysTest {
     }
 
     @Test
-    void deletingAnExpiredKeyIsNoChange() {
+    void deletingAnExpiredKeyIsNotCountedAsAChange() {
         store.set("k", "1", store.nowMs + 1);
         store.nowMs += 1;
         assertFalse(store.delete("k"));
@@ -182,8 +182,8 @@ class KeysTest {
     }
 
     @Test
-    void randomKeysAreSpreadOverAll() {
-        assertFalse(keys.random((key, type) -> {}));
+    void randomKeyCanReturnEveryLiveKey() {
+        assertFalse(keys.visitRandomKey((key, type) -> {}));
         for (int i = 0; i < 20; i++) {
             store.set("k" + i, "v");
         }
@@ -192,7 +192,7 @@ class KeysTest {
         store.access.begin(0, store.nowMs);
         var drawn = new HashMap<String, Integer>();
         for (int i = 0; i < 2000; i++) {
-            assertTrue(keys.random((key, type) -> drawn.merge(TestStore.text(key), 1, Integer::sum)));
+            assertTrue(keys.visitRandomKey((key, type) -> drawn.merge(TestStore.text(key), 1, Integer::sum)));
         }
         assertEquals(20, drawn.size());
         drawn.values().forEach(times -> assertTrue(times > 30, () -> "drawn " + times));
@@ -207,13 +207,13 @@ class KeysTest {
         }
         int slot = Slice.of("t").slot();
         Set<String> seen = new HashSet<>();
-        keys.keysInSlot(slot, 6000, (key, type) -> assertTrue(seen.add(TestStore.text(key))));
+        keys.visitKeysInSlot(slot, 6000, (key, type) -> assertTrue(seen.add(TestStore.text(key))));
         assertEquals(expected, seen);
         assertEquals(5000, keys.countInSlot(slot));
         assertEquals(5000, store.keyspace.size(0, slot));
         var some = new ArrayList<String>();
-        assertEquals(7, keys.keysInSlot(slot, 7, (key, type) -> some.add(TestStore.text(key))));
+        assertEquals(7, keys.visitKeysInSlot(slot, 7, (key, type) -> some.add(TestStore.text(key))));
         assertEquals(7, some.size());
-        assertEquals(0, keys.keysInSlot(slot + 1, 7, (key, type) -> {}));
+        assertEquals(0, keys.visitKeysInSlot(slot + 1, 7, (key, type) -> {}));
     }
 }

@@ -56,13 +56,13 @@ class KeyspacePropertyTest {
             }
             assertEquals(model.content(store.nowMs), store.content());
             long live = model.content(store.nowMs).size();
-            store.keyspace.expireCycle(store.access, store.nowMs);
+            store.keyspace.runExpireCycle(store.access, store.nowMs);
             assertEquals(live, store.keyspace.size(0));
             assertEquals(
                     model.content(store.nowMs).keySet().stream()
                             .filter(key -> store.expiresAt(key) >= 0)
                             .count(),
-                    store.keyspace.volatileKeys(0));
+                    store.keyspace.volatileKeyCount(0));
         }
     }
 
@@ -129,7 +129,7 @@ class KeyspacePropertyTest {
                 }
             }
             case 14 -> store.nowMs += random.nextInt(10);
-            default -> store.keyspace.expireCycle(store.access, store.nowMs);
+            default -> store.keyspace.runExpireCycle(store.access, store.nowMs);
         }
     }
 
@@ -167,7 +167,7 @@ class KeyspacePropertyTest {
     }
 
     @RepeatedTest(20)
-    void snapshotHasTheContentOfItsStart(RepetitionInfo repetition) throws Exception {
+    void snapshotHoldsTheDataAsOfItsStart(RepetitionInfo repetition) throws Exception {
         var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         int keyCount = count(repetition, random, 4000);
         var model = new Model();
@@ -175,7 +175,7 @@ class KeyspacePropertyTest {
             for (int i = 0; i < 4000; i++) {
                 step(random, model, store, key(random, keyCount));
             }
-            store.keyspace.expireCycle(store.access, store.nowMs);
+            store.keyspace.runExpireCycle(store.access, store.nowMs);
             var expected = model.content(store.nowMs);
             var received = new ConcurrentHashMap<String, String>();
             int recordsAtATime = repetition.getCurrentRepetition() % 2 == 0 ? 4000 : 1 + random.nextInt(20);
@@ -233,7 +233,7 @@ class KeyspacePropertyTest {
                     store.delete(key(random, 2000));
                 }
                 store.keyspace.locks().lockAll();
-                store.keyspace.exchangeLocked(random.nextInt(databases), random.nextInt(databases));
+                store.keyspace.swapDatabasesLocked(random.nextInt(databases), random.nextInt(databases));
                 if (random.nextInt(4) == 0) {
                     store.keyspace.flushLocked(random.nextInt(databases));
                 }

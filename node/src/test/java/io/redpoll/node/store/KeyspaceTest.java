@@ -34,24 +34,24 @@ class KeyspaceTest {
                 1,
                 store.keyspace.flush(0, () -> assertTrue(store.keyspace.locks().isLocked(0))));
         assertEquals(0, store.keyspace.size(0));
-        assertEquals(0, store.keyspace.volatileKeys(0));
+        assertEquals(0, store.keyspace.volatileKeyCount(0));
         assertEquals("1", store.get("b"));
-        assertEquals(1, store.keyspace.flush(Keyspace.ALL, () -> {}));
+        assertEquals(1, store.keyspace.flush(Keyspace.ALL_DATABASES, () -> {}));
         assertEquals(Map.of(), store.content());
     }
 
     @Test
-    void swapTakesTheOtherContent() {
+    void swapTakesOverTheDataOfTheOtherKeyspace() {
         store.set("old", "1");
         var other = new Keyspace(new KeyspaceConfig(), store.slab, () -> store.nowMs);
-        var access = other.access();
+        var access = other.openAccess();
         access.begin(2, store.nowMs);
         access.strings().set(Slice.of("new"), Slice.of("2"), 2_000_000);
-        store.keyspace.swapWith(other, () -> {});
+        store.keyspace.replaceContentFrom(other, () -> {});
         access.close();
         store.database = 2;
         assertEquals("2", store.get("new"));
-        assertEquals(1, store.keyspace.volatileKeys(2));
+        assertEquals(1, store.keyspace.volatileKeyCount(2));
         assertEquals(0, store.keyspace.size(0));
         assertEquals(0, other.size(2));
         other.close();
@@ -73,11 +73,11 @@ class KeyspaceTest {
     }
 
     @Test
-    void contentOfAnotherKeyspaceWakesTheExpiryThread() {
+    void swappingInAnotherKeyspaceWakesTheExpiryThread() {
         var calls = new AtomicInteger();
         store.keyspace.nextExpiryMs(calls::incrementAndGet);
         var other = new Keyspace(new KeyspaceConfig(), store.slab, () -> store.nowMs);
-        store.keyspace.swapWith(other, () -> {});
+        store.keyspace.replaceContentFrom(other, () -> {});
         assertEquals(1, calls.get());
         other.close();
     }
@@ -85,12 +85,12 @@ class KeyspaceTest {
     @Test
     void snapshotAfterASwapSeesTheNewContent() {
         var other = new Keyspace(new KeyspaceConfig(), store.slab, () -> store.nowMs);
-        var access = other.access();
+        var access = other.openAccess();
         other.beginSnapshot((TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {})
                 .run();
         access.begin(0, store.nowMs);
         access.strings().set(Slice.of("new"), Slice.of("2"), Strings.NO_EXPIRY);
-        store.keyspace.swapWith(other, () -> {});
+        store.keyspace.replaceContentFrom(other, () -> {});
         var received = new ArrayList<String>();
         var snapshot = store.keyspace.beginSnapshot(
                 (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> received.add(TestStore.text(key)),
@@ -101,7 +101,7 @@ class KeyspaceTest {
     }
 
     @Test
-    void onlyOneSnapshotAtATime() {
+    void onlyOneSnapshotRunsAtATime() {
         store.set("a", "1");
         var snapshot = store.keyspace.beginSnapshot(
                 (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {});
@@ -122,7 +122,7 @@ class KeyspaceTest {
         var snapshot = store.keyspace.beginSnapshot(
                 (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> received.incrementAndGet(),
                 () -> {});
-        store.keyspace.flush(Keyspace.ALL, () -> {});
+        store.keyspace.flush(Keyspace.ALL_DATABASES, () -> {});
         store.set("a", "2");
         assertFalse(snapshot.run());
         assertEquals(0, received.get());
@@ -145,7 +145,7 @@ class KeyspaceTest {
     @Test
     void expiryIsAtMostOneCycleLate() {
         var removed = new ArrayList<String>();
-        store.access.listen(new KeyChangeListener() {
+        store.access.setListener(new KeyChangeListener() {
             @Override
             public void changed(int database, Slice key, Event event) {}
 
@@ -170,9 +170,9 @@ class KeyspaceTest {
         store.set("stays", "v");
         for (int tick = 1; tick <= 10; tick++) {
             store.nowMs++;
-            assertEquals(600, store.keyspace.expireCycle(store.access, store.nowMs));
+            assertEquals(600, store.keyspace.runExpireCycle(store.access, store.nowMs));
         }
-        assertEquals(0, store.keyspace.expireCycle(store.access, store.nowMs + 1000));
+        assertEquals(0, store.keyspace.runExpireCycle(store.access, store.nowMs + 1000));
         assertEquals(6000, removed.size());
         assertEquals(Map.of("stays", "v"), store.content());
     }
@@ -186,7 +186,7 @@ class KeyspaceTest {
         }
         for (int i = 1; i <= keys; i++) {
             store.nowMs++;
-            assertEquals(1, store.keyspace.expireCycle(store.access, store.nowMs), "after " + i + " ms");
+            assertEquals(1, store.keyspace.runExpireCycle(store.access, store.nowMs), "after " + i + " ms");
         }
     }
 
@@ -197,7 +197,7 @@ class KeyspaceTest {
         for (int t = 0; t < 2; t++) {
             var tag = "{" + t + "}";
             threads.add(Thread.ofPlatform().start(() -> {
-                var access = store.keyspace.access();
+                var access = store.keyspace.openAccess();
                 int slot = Slice.of(tag).slot();
                 var slices = new ArrayList<Slice>();
                 for (int i = 0; i < 2000; i++) {
@@ -210,7 +210,7 @@ class KeyspaceTest {
                         access.strings().set(key, key, Strings.NO_EXPIRY);
                         store.keyspace.locks().unlock(slot);
                     }
-                    access.touch(slices.toArray(Slice[]::new), slices.size());
+                    access.prefetch(slices.toArray(Slice[]::new), slices.size());
                     for (var key : slices) {
                         store.keyspace.locks().lock(slot);
                         if (!key.equals(access.strings().get(key))
@@ -232,7 +232,7 @@ class KeyspaceTest {
 
     /// The memory of five million keys of 16 bytes with values of 16 bytes, computed from every 64th slot.
     @Test
-    void smallPairsTakeFiftyOneBytesEach() {
+    void smallKeyValuePairsTake51BytesEach() {
         long before = store.slab.exactUsedBytes();
         var key = Slice.of("key:000000000000");
         int keys = 0;
@@ -261,10 +261,10 @@ class KeyspaceTest {
         }
         var running = new AtomicInteger(1);
         var toucher = Thread.ofPlatform().start(() -> {
-            var access = store.keyspace.access();
+            var access = store.keyspace.openAccess();
             var keys = slices.toArray(Slice[]::new);
             while (running.get() == 1) {
-                access.touch(keys, keys.length);
+                access.prefetch(keys, keys.length);
             }
             access.close();
         });
@@ -279,16 +279,16 @@ class KeyspaceTest {
     }
 
     @Test
-    void fullReclaimerQueueMakesTheCallerFree() {
+    void callerFreesMemoryItselfIfTheReclaimerQueueIsFull() {
         var end = new CompletableFuture<Boolean>();
         var reclaimer = store.keyspace.reclaimer();
-        reclaimer.inBackground(1, _ -> end.join());
+        reclaimer.runInBackground(1, _ -> end.join());
         try {
             for (int i = 0; i < 100; i++) {
                 store.set("key", "value");
                 store.keyspace.flush(0, () -> {});
             }
-            assertEquals(101, reclaimer.pending());
+            assertEquals(101, reclaimer.pendingValueCount());
             var heap = HeapBudget.COMMANDS.openAccount();
             heap.charge(heap.bytesMax());
             try {
@@ -297,7 +297,7 @@ class KeyspaceTest {
             } finally {
                 heap.release(heap.bytesMax());
             }
-            assertEquals(101, reclaimer.pending());
+            assertEquals(101, reclaimer.pendingValueCount());
         } finally {
             end.complete(true);
         }

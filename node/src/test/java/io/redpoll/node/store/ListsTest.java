@@ -35,57 +35,57 @@ class ListsTest {
 
     private void push(String key, boolean atHead, String... values) {
         store.with(key, slice -> {
-            lists.claim(slice);
+            lists.openForWrite(slice);
             for (var value : values) {
                 lists.push(atHead, Slice.of(value));
             }
-            lists.changed(atHead ? Event.LPUSH : Event.RPUSH);
+            lists.finishChanges(atHead ? Event.LPUSH : Event.RPUSH);
             return 0;
         });
     }
 
     private String pop(String key, boolean atHead) {
         return store.with(key, slice -> {
-            lists.claim(slice);
-            var value = TestStore.text(lists.end(atHead));
+            lists.openForWrite(slice);
+            var value = TestStore.text(lists.peek(atHead));
             lists.pop(atHead);
-            lists.changed(atHead ? Event.LPOP : Event.RPOP);
+            lists.finishChanges(atHead ? Event.LPOP : Event.RPOP);
             return value;
         });
     }
 
     private boolean set(String key, long index, String value) {
         return store.test(key, slice -> {
-            lists.claim(slice);
+            lists.openForWrite(slice);
             boolean done = lists.set(index, Slice.of(value));
-            lists.changed(Event.LSET);
+            lists.finishChanges(Event.LSET);
             return done;
         });
     }
 
     private boolean insert(String key, boolean behind, String pivot, String value) {
         return store.test(key, slice -> {
-            lists.claim(slice);
+            lists.openForWrite(slice);
             boolean done = lists.insert(behind, Slice.of(pivot), Slice.of(value));
-            lists.changed(Event.LINSERT);
+            lists.finishChanges(Event.LINSERT);
             return done;
         });
     }
 
     private long remove(String key, boolean fromHead, long count, String value) {
         return store.with(key, slice -> {
-            lists.claim(slice);
+            lists.openForWrite(slice);
             long removed = lists.remove(fromHead, count, Slice.of(value));
-            lists.changed(Event.LREM);
+            lists.finishChanges(Event.LREM);
             return removed;
         });
     }
 
     private void trim(String key, long first, long last) {
         store.with(key, slice -> {
-            lists.claim(slice);
+            lists.openForWrite(slice);
             lists.trim(first, last);
-            lists.changed(Event.LTRIM);
+            lists.finishChanges(Event.LTRIM);
             return 0;
         });
     }
@@ -162,7 +162,7 @@ class ListsTest {
     }
 
     @Test
-    void aLongListIsPackedAgainWhenLittleIsLeft() {
+    void longListIsPackedAgainWhenFewElementsRemain() {
         for (int i = 0; i < 1000; i++) {
             push("l", false, "0123456789");
         }
@@ -188,7 +188,7 @@ class ListsTest {
     }
 
     @Test
-    void aLongListTakesLittleMoreThanItsElements() {
+    void longListHasLittleMemoryOverhead() {
         for (int i = 0; i < 200_000; i++) {
             push("l", false, "element " + i % 100_000);
         }
@@ -199,7 +199,7 @@ class ListsTest {
 
     @RepeatedTest(40)
     @Needs(TIME)
-    void behavesAsLists(RepetitionInfo repetition) {
+    void behavesLikeJavaLists(RepetitionInfo repetition) {
         var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         store.limits("list-max-listpack-size", random.nextInt(4) == 0 ? -1 : 1 + random.nextInt(20));
         var model = new HashMap<String, List<String>>();

@@ -35,18 +35,18 @@ class SetsTest {
 
     private boolean add(String key, String member) {
         return store.test(key, slice -> {
-            sets.claim(slice);
+            sets.openForWrite(slice);
             boolean isNew = sets.add(Slice.of(member));
-            sets.changed(Event.SADD);
+            sets.finishChanges(Event.SADD);
             return isNew;
         });
     }
 
     private boolean remove(String key, String member) {
         return store.test(key, slice -> {
-            sets.claim(slice);
+            sets.openForWrite(slice);
             boolean removed = sets.remove(Slice.of(member));
-            sets.changed(Event.SREM);
+            sets.finishChanges(Event.SREM);
             return removed;
         });
     }
@@ -70,14 +70,14 @@ class SetsTest {
             } while (cursor != 0);
             assertEquals(content, scanned);
             content.forEach(member -> assertTrue(sets.has(Slice.of(member)), member));
-            assertTrue(content.contains(TestStore.text(sets.random())));
+            assertTrue(content.contains(TestStore.text(sets.randomMember())));
             assertEquals(sets.count(), content.size());
             return content;
         });
     }
 
     @Test
-    void numbersOfGrowingWidthStayInOrder() {
+    void integersStaySortedWhenTheirEncodingWidens() {
         for (var number : new long[] {5, -7, 40_000, 5, Long.MIN_VALUE, 70_000, Long.MAX_VALUE, 0}) {
             add("s", Long.toString(number));
         }
@@ -93,7 +93,7 @@ class SetsTest {
     }
 
     @Test
-    void aBuiltSetIsStoredWhateverItsSize() {
+    void setBuilderStoresSetsOfAnySize() {
         for (int size : new int[] {0, 1, 100, 1000, 5000}) {
             store.set("d", "a string");
             store.with("d", slice -> {
@@ -125,7 +125,7 @@ class SetsTest {
 
         members.forEach(member -> add("s", member));
 
-        long shownBytes = store.with("s", key -> store.access.keys().bytes(key, Long.MAX_VALUE));
+        long shownBytes = store.with("s", key -> store.access.keys().memoryUsageBytes(key, Long.MAX_VALUE));
         assertTrue(shownBytes > 0.9 * (store.slab.exactUsedBytes() - emptyBytes), shownBytes + " bytes");
 
         members.subList(1, members.size()).forEach(member -> remove("s", member));
@@ -138,7 +138,7 @@ class SetsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Rotates
-    void setThatHasShrunkGivesUpItsSegments(boolean isInOrderOfScan) {
+    void shrunkSetFreesItsSegments(boolean isInOrderOfScan) {
         long emptyBytes = store.slab.exactUsedBytes();
         var members = IntStream.range(0, 200_000).mapToObj(i -> "m" + i).collect(Collectors.toList());
         members.forEach(member -> add("s", member));
@@ -155,7 +155,7 @@ class SetsTest {
     }
 
     @RepeatedTest(40)
-    void behavesAsSets(RepetitionInfo repetition) {
+    void behavesLikeJavaSets(RepetitionInfo repetition) {
         var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         store.limits(
                 "set-max-intset-entries", random.nextInt(40),
@@ -190,10 +190,10 @@ class SetsTest {
 
     /// Members whose hashes begin alike make the directory as deep as that of 30 million members.
     @Test
-    void lastMemberOfAFormerlyHugeSetIsDrawn() {
+    void randomPickFindsTheLastMemberOfAFormerlyHugeSet() {
         store.with("s", key -> {
             var name = Slice.of("8 bytes.");
-            sets.claim(key);
+            sets.openForWrite(key);
             for (long i = 0; sets.count() <= Segment.capacity(Segment.BUCKETS_MAX); i++) {
                 Memory.putLong(name.address(), i);
                 if (name.point(name.address(), Long.BYTES).hash() >>> 50 == 0) {
@@ -201,22 +201,22 @@ class SetsTest {
                 }
             }
             while (sets.count() > 1) {
-                assertTrue(sets.remove(sets.random()));
+                assertTrue(sets.remove(sets.randomMember()));
             }
             for (int i = 0; i < 1000; i++) {
-                assertTrue(sets.has(sets.random()));
+                assertTrue(sets.has(sets.randomMember()));
             }
             return 0;
         });
     }
 
     @Test
-    void commandKeepsTheLimitsWithWhichItBegan() {
+    void commandKeepsTheEncodingLimitsFromItsStart() {
         assertEquals("listpack", store.with("set", key -> {
             store.limits("set-max-listpack-entries", 0);
-            sets.claim(key);
+            sets.openForWrite(key);
             sets.add(Slice.of("member"));
-            return store.access.keys().encoding(key);
+            return store.access.keys().encodingName(key);
         }));
     }
 }

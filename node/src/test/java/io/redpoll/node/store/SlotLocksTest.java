@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class SlotLocksTest {
     @Test
-    void heldLockIsNotTaken() {
+    void heldLockCannotBeAcquired() {
         var locks = new SlotLocks(2);
         locks.lock(1);
         assertTrue(locks.isLocked(1));

@@ -49,9 +49,9 @@ class SortedSetsTest {
     private void put(String key, String member, double score) {
         modelOf(key).put(member, score);
         store.with(key, slice -> {
-            sets.claim(slice);
+            sets.openForWrite(slice);
             sets.put(Slice.of(member), score);
-            sets.changed(Event.ZADD);
+            sets.finishChanges(Event.ZADD);
             return 0;
         });
     }
@@ -59,9 +59,9 @@ class SortedSetsTest {
     private void remove(String key, String member) {
         boolean there = modelOf(key).remove(member) != null;
         boolean removed = store.test(key, slice -> {
-            sets.claim(slice);
+            sets.openForWrite(slice);
             boolean was = sets.remove(Slice.of(member));
-            sets.changed(Event.ZREM);
+            sets.finishChanges(Event.ZREM);
             return was;
         });
         assertEquals(there, removed);
@@ -70,9 +70,9 @@ class SortedSetsTest {
     private void removeRange(String key, int from, int count) {
         sorted(key).subList(from, from + count).forEach(entry -> modelOf(key).remove(entry.member));
         store.with(key, slice -> {
-            sets.claim(slice);
+            sets.openForWrite(slice);
             sets.removeRange(from, count);
-            sets.changed(Event.ZREMRANGEBYRANK);
+            sets.finishChanges(Event.ZREMRANGEBYRANK);
             return 0;
         });
     }
@@ -105,7 +105,7 @@ class SortedSetsTest {
 
     private List<Entry> walked(long from, boolean backwards) {
         var walked = new ArrayList<Entry>();
-        sets.walk(from, backwards);
+        sets.beginIteration(from, backwards);
         while (sets.next()) {
             walked.add(new Entry(TestStore.text(sets.member()), sets.score()));
         }
@@ -116,8 +116,8 @@ class SortedSetsTest {
     private void probe(String key, double score, String member) {
         store.with(key, slice -> {
             sets.open(slice);
-            assertEquals(count(key, entry -> entry.score < score), sets.countScores(score, false));
-            assertEquals(count(key, entry -> entry.score <= score), sets.countScores(score, true));
+            assertEquals(count(key, entry -> entry.score < score), sets.countScoresBelow(score, false));
+            assertEquals(count(key, entry -> entry.score <= score), sets.countScoresBelow(score, true));
             if (!modelOf(key).containsKey(member)) {
                 assertEquals(-1, sets.rank(Slice.of(member)));
                 assertTrue(Double.isNaN(sets.score(Slice.of(member))));
@@ -187,18 +187,18 @@ class SortedSetsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 128})
-    void namesAreCountedIfScoresAreEqual(int packedEntries) {
+    void membersWithEqualScoresAreCountedByName(int packedEntries) {
         limits(packedEntries, 64);
         for (int i = 0; i < 100; i++) {
             put("k", String.format("%02d", i), 7);
         }
         store.with("k", slice -> {
             sets.open(slice);
-            assertEquals(0, sets.countNames(Slice.of(""), true));
-            assertEquals(40, sets.countNames(Slice.of("40"), false));
-            assertEquals(41, sets.countNames(Slice.of("40"), true));
-            assertEquals(41, sets.countNames(Slice.of("40x"), true));
-            assertEquals(100, sets.countNames(Slice.of("z"), false));
+            assertEquals(0, sets.countNamesBefore(Slice.of(""), true));
+            assertEquals(40, sets.countNamesBefore(Slice.of("40"), false));
+            assertEquals(41, sets.countNamesBefore(Slice.of("40"), true));
+            assertEquals(41, sets.countNamesBefore(Slice.of("40x"), true));
+            assertEquals(100, sets.countNamesBefore(Slice.of("z"), false));
             return 0;
         });
     }
@@ -212,8 +212,8 @@ class SortedSetsTest {
             put("z" + packedEntries, "c", 0.0);
             store.with("z" + packedEntries, slice -> {
                 sets.open(slice);
-                assertEquals(0, sets.countScores(-0.0, false));
-                assertEquals(3, sets.countScores(-0.0, true));
+                assertEquals(0, sets.countScoresBelow(-0.0, false));
+                assertEquals(3, sets.countScoresBelow(-0.0, true));
                 assertEquals(1, sets.rank(Slice.of("b")));
                 return 0;
             });
@@ -222,10 +222,10 @@ class SortedSetsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 100, 3000})
-    void aResultIsStoredWhateverItsSize(int size) {
+    void resultsOfAnySizeAreStored(int size) {
         store.set("d", "a string");
         store.with("d", slice -> {
-            try (var result = sets.result()) {
+            try (var result = sets.beginResult()) {
                 for (int i = 0; i < size; i++) {
                     result.put(Slice.of("m" + i), i);
                     result.put(Slice.of("m" + i), i % 7);
@@ -241,7 +241,7 @@ class SortedSetsTest {
 
     @Test
     void resultThatIsNotStoredLeaksNothing() {
-        try (var result = sets.result()) {
+        try (var result = sets.beginResult()) {
             for (int i = 0; i < 1000; i++) {
                 result.put(Slice.of("m" + i), i);
             }
@@ -253,7 +253,7 @@ class SortedSetsTest {
     /// The steps of a command that stores a combination of sets, with a set and sorted sets of both encodings as
     /// sources.
     @Test
-    void sourcesAreReadSideBySide() {
+    void severalSourceSetsCanBeReadAtOnce() {
         for (int i = 0; i < 300; i++) {
             put("large", "m" + i, i);
         }
@@ -261,28 +261,28 @@ class SortedSetsTest {
         put("small", "m6", 60.5);
         for (var key : List.of("set", "numbers")) {
             store.with(key, slice -> {
-                store.access.sets().claim(slice);
+                store.access.sets().openForWrite(slice);
                 store.access.sets().add(Slice.of(key.equals("set") ? "m5" : "17"));
-                store.access.sets().changed(Event.SADD);
+                store.access.sets().finishChanges(Event.SADD);
                 return 0;
             });
         }
         store.access.begin(0, store.nowMs);
         store.keyspace.locks().lockAll();
         try {
-            var sources = sets.sources();
+            var sources = sets.beginSources();
             for (var key : List.of("large", "small", "set", "numbers", "nothing")) {
                 sources.add(store.slice(key), false);
             }
-            assertEquals(5, sources.size());
-            assertEquals(300, sources.count(0));
-            assertEquals(0, sources.count(4));
+            assertEquals(5, sources.sourceCount());
+            assertEquals(300, sources.memberCount(0));
+            assertEquals(0, sources.memberCount(4));
             assertEquals(60.5, sources.score(1, Slice.of("m6")));
             assertEquals(6, sources.score(0, Slice.of("m6")));
             assertEquals(1, sources.score(2, Slice.of("m5")));
             assertEquals(1, sources.score(3, Slice.of("17")));
             assertTrue(Double.isNaN(sources.score(4, Slice.of("m5"))));
-            sources.walk(1);
+            sources.beginIteration(1);
             assertTrue(sources.next());
             assertEquals("m5", TestStore.text(sources.member()));
             assertEquals(50, sources.score());

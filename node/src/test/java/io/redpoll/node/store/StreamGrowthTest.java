@@ -41,7 +41,7 @@ class StreamGrowthTest {
     }
 
     @Test
-    void deletedLongNameLeavesNoRepeatedShorterOnes() {
+    void shorterFieldNamesAreSharedAfterALongOneIsDeleted() {
         var runs = List.of(
                 new Run(98, 1, 1, false, 2), new Run(2, 255_000, 1, false, 1), new Run(99, 2_500, 1, false, -1));
 
@@ -51,7 +51,7 @@ class StreamGrowthTest {
     }
 
     @Test
-    void shortNamesDoNotKeepALongOneFromBeingShared() {
+    void shortFieldNamesDoNotPreventSharingALongOne() {
         var longName = new Run(1, 1_000, 1, false, -1);
         var runs = List.of(
                 new Run(1, 1, 1_100, false, -1),
@@ -110,7 +110,7 @@ class StreamGrowthTest {
     private double growth(List<Run> runs, EncodingConfig limits) {
         store.nowMs = 1;
         long original = write("original", runs, limits, ownChunk);
-        store.nowMs = Access.BEFORE_ALL;
+        store.nowMs = Access.BEFORE_ANY_EXPIRY;
         long replayed = write("replayed", runs, limits, limits);
         assertEquals(takeEntries("original"), takeEntries("replayed"));
         return (double) replayed / original;
@@ -127,16 +127,16 @@ class StreamGrowthTest {
             for (int earlier = 0; earlier <= at; earlier++) {
                 for (int i = 1; earlier + runs.get(earlier).deletedAfter == at && i <= runs.get(earlier).entries; i++) {
                     var id = new StreamId(earlier, i);
-                    assertTrue(store.test(key, slice -> streams.claim(slice) && streams.delete(id)));
+                    assertTrue(store.test(key, slice -> streams.openForWrite(slice) && streams.delete(id)));
                 }
             }
         }
-        return store.with(key, slice -> store.access.keys().bytes(slice, Long.MAX_VALUE));
+        return store.with(key, slice -> store.access.keys().memoryUsageBytes(slice, Long.MAX_VALUE));
     }
 
     private void append(String key, StreamId id, Run run) {
         store.test(key, slice -> {
-            if (!streams.claim(slice)) {
+            if (!streams.openForWrite(slice)) {
                 streams.create();
             }
             streams.append(id, i -> new Slice().point(TEXT.address(), i == 0 ? run.nameBytes : run.valueBytes), 0, 1);
@@ -150,7 +150,7 @@ class StreamGrowthTest {
         store.test(key, slice -> {
             assertTrue(streams.open(slice));
             for (var entries = streams.content().entries(); entries.next() && entries.nextField(); ) {
-                shown.add(entries.id() + " " + entries.field().length() + " "
+                shown.add(entries.id() + " " + entries.fieldName().length() + " "
                         + entries.value().length());
             }
             return store.access.keys().delete(slice);

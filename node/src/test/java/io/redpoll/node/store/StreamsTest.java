@@ -80,7 +80,7 @@ class StreamsTest {
 
     private void append(String key, StreamId id, String... words) {
         store.test(key, slice -> {
-            if (!streams.claim(slice)) {
+            if (!streams.openForWrite(slice)) {
                 streams.create();
             }
             var slices = new Slice[words.length];
@@ -88,24 +88,24 @@ class StreamsTest {
                 slices[i] = Slice.of(words[i]);
             }
             streams.append(id, i -> slices[i], 0, words.length / 2);
-            streams.changed(Event.XADD);
+            streams.finishChanges(Event.XADD);
             return true;
         });
     }
 
     private boolean delete(String key, StreamId id) {
         return store.test(key, slice -> {
-            boolean deleted = streams.claim(slice) && streams.delete(id);
-            streams.changed(Event.XDEL);
+            boolean deleted = streams.openForWrite(slice) && streams.delete(id);
+            streams.finishChanges(Event.XDEL);
             return deleted;
         });
     }
 
     private long trim(String key, StreamTrim trim) {
         return store.with(key, slice -> {
-            streams.claim(slice);
+            streams.openForWrite(slice);
             long removed = streams.trim(trim);
-            streams.changed(Event.XTRIM);
+            streams.finishChanges(Event.XTRIM);
             return removed;
         });
     }
@@ -124,10 +124,10 @@ class StreamsTest {
             assertEquals(entries.id().toString(), TestStore.text(entries.idText()));
             var words = new ArrayList<String>();
             while (entries.nextField()) {
-                words.add(TestStore.text(entries.field()));
+                words.add(TestStore.text(entries.fieldName()));
                 words.add(TestStore.text(entries.value()));
             }
-            assertEquals(2 * entries.fields(), words.size());
+            assertEquals(2 * entries.fieldCount(), words.size());
             shown.put(entries.id(), words);
         }
         return shown;
@@ -148,14 +148,14 @@ class StreamsTest {
             assertTrue(streams.open(slice));
             var content = streams.content();
             assertEquals(model.entries.size(), content.length());
-            assertEquals(model.last, content.last());
-            assertEquals(model.deleted, content.deleted());
-            assertEquals(model.added, content.added());
-            assertEquals(model.entries.isEmpty() ? StreamId.MIN : model.entries.firstKey(), content.first());
+            assertEquals(model.last, content.lastId());
+            assertEquals(model.deleted, content.maxDeletedId());
+            assertEquals(model.added, content.entriesAdded());
+            assertEquals(model.entries.isEmpty() ? StreamId.MIN : model.entries.firstKey(), content.firstId());
             assertEquals(model.entries, shown(content.entries()));
-            assertEquals(model.entries.isEmpty() ? StreamId.MIN : model.entries.lastKey(), streams.lastEntry());
+            assertEquals(model.entries.isEmpty() ? StreamId.MIN : model.entries.lastKey(), streams.lastEntryId());
             checkRanges(model, random);
-            assertEquals(model.groups.size(), content.groups());
+            assertEquals(model.groups.size(), content.groupCount());
             int at = 0;
             for (var each : model.groups.entrySet()) {
                 check(each.getKey(), each.getValue(), streams.content().group(at++));
@@ -178,12 +178,12 @@ class StreamsTest {
                 ids.add(backward.id());
             }
             assertEquals(new ArrayList<>(expected.descendingKeySet()), ids);
-            assertEquals(model.entries.containsKey(one), streams.has(one));
+            assertEquals(model.entries.containsKey(one), streams.hasEntry(one));
             for (var id : expected.keySet()) {
-                assertTrue(streams.hasAlso(id));
+                assertTrue(streams.hasEntryAfterLookup(id));
                 var any = random.nextBoolean() ? id.next() : one;
                 if (random.nextInt(4) == 0) {
-                    assertEquals(model.entries.containsKey(any), streams.hasAlso(any));
+                    assertEquals(model.entries.containsKey(any), streams.hasEntryAfterLookup(any));
                 }
             }
         }
@@ -191,17 +191,17 @@ class StreamsTest {
 
     private static void check(String name, ModelGroup model, StreamGroup group) {
         assertEquals(name, TestStore.text(group.name()));
-        assertEquals(model.last, group.last());
+        assertEquals(model.last, group.lastDeliveredId());
         assertEquals(model.pending.size(), group.pendingCount());
-        assertEquals(model.pending, pending(group.pending()));
-        assertEquals(model.consumers.size(), group.consumers());
+        assertEquals(model.pending, pending(group.pendingEntries()));
+        assertEquals(model.consumers.size(), group.consumerCount());
         int at = 0;
         for (var consumer : model.consumers.keySet()) {
             var own = new TreeMap<>(model.pending);
             own.values().removeIf(entry -> !entry.consumer().equals(consumer));
             var found = group.consumer(at++);
             assertEquals(consumer, TestStore.text(found.name()));
-            assertEquals(own, pending(found.pending()));
+            assertEquals(own, pending(found.pendingEntries()));
         }
     }
 
@@ -210,7 +210,8 @@ class StreamsTest {
         while (entries.next()) {
             pending.put(
                     entries.id(),
-                    new Pending(TestStore.text(entries.consumer()), entries.deliveredMs(), entries.count()));
+                    new Pending(
+                            TestStore.text(entries.consumerName()), entries.deliveredMs(), entries.deliveryCount()));
         }
         return pending;
     }
@@ -274,11 +275,11 @@ class StreamsTest {
             append("s", new StreamId(i, 0), "a", "1");
         }
         store.test("s", slice -> {
-            streams.claim(slice);
-            streams.groups().create(Slice.of("g"), new StreamId(3, 0), StreamGroup.UNKNOWN);
-            var group = Objects.requireNonNull(streams.content().group(Slice.of("g")));
+            streams.openForWrite(slice);
+            streams.groups().create(Slice.of("g"), new StreamId(3, 0), StreamGroup.ENTRIES_READ_UNKNOWN);
+            var group = Objects.requireNonNull(streams.content().findGroup(Slice.of("g")));
             var consumer = streams.groups().createConsumer(group, Slice.of("c"), 1);
-            streams.groups().deliver(group, consumer, 2, 0, 1, 1);
+            streams.groups().recordDelivery(group, consumer, 2, 0, 1, 1);
             return true;
         });
         assertEquals(2L, trim("s", toLength(0, false, References.ACKNOWLEDGED)));
@@ -286,7 +287,7 @@ class StreamsTest {
         store.test("s", slice -> {
             streams.open(slice);
             assertEquals(0, streams.content().group(0).pendingCount());
-            assertEquals(new StreamId(4, 0), streams.content().first());
+            assertEquals(new StreamId(4, 0), streams.content().firstId());
             return true;
         });
     }
@@ -389,16 +390,16 @@ class StreamsTest {
     private void group(String key, Model model, SplittableRandom random) {
         var name = "g" + random.nextInt(3);
         store.test(key, slice -> {
-            if (!streams.claim(slice)) {
+            if (!streams.openForWrite(slice)) {
                 return false;
             }
-            var group = streams.content().group(Slice.of(name));
+            var group = streams.content().findGroup(Slice.of(name));
             assertEquals(model.groups.containsKey(name), group != null);
             if (group == null) {
                 var created = new ModelGroup();
                 created.last = anyId(model, random);
                 model.groups.put(name, created);
-                streams.groups().create(Slice.of(name), created.last, StreamGroup.UNKNOWN);
+                streams.groups().create(Slice.of(name), created.last, StreamGroup.ENTRIES_READ_UNKNOWN);
             } else if (random.nextInt(6) == 0) {
                 streams.groups().destroy(group);
                 model.groups.remove(name);
@@ -410,7 +411,7 @@ class StreamsTest {
     }
 
     private void deleteConsumer(ModelGroup model, StreamGroup group, String name) {
-        var consumer = group.consumer(Slice.of(name));
+        var consumer = group.findConsumer(Slice.of(name));
         assertEquals(model.consumers.containsKey(name), consumer != null);
         if (consumer != null) {
             streams.groups().deleteConsumer(group, consumer);
@@ -426,10 +427,10 @@ class StreamsTest {
             return;
         }
         store.test(key, slice -> {
-            streams.claim(slice);
-            var group = Objects.requireNonNull(streams.content().group(Slice.of(name)));
+            streams.openForWrite(slice);
+            var group = Objects.requireNonNull(streams.content().findGroup(Slice.of(name)));
             var reader = "c" + random.nextInt(4);
-            @Nullable StreamConsumer consumer = group.consumer(Slice.of(reader));
+            @Nullable StreamConsumer consumer = group.findConsumer(Slice.of(reader));
             if (consumer == null) {
                 consumer = streams.groups().createConsumer(group, Slice.of(reader), store.nowMs);
             }
@@ -438,7 +439,7 @@ class StreamsTest {
             for (int i = random.nextInt(20); i > 0; i--) {
                 var id = anyId(model, random);
                 long count = random.nextInt(5);
-                streams.groups().deliver(group, consumer, id.ms(), id.seq(), store.nowMs, count);
+                streams.groups().recordDelivery(group, consumer, id.ms(), id.seq(), store.nowMs, count);
                 expected.pending.put(id, new Pending(reader, store.nowMs, count));
             }
             return true;
@@ -452,8 +453,8 @@ class StreamsTest {
             return;
         }
         store.test(key, slice -> {
-            streams.claim(slice);
-            var group = Objects.requireNonNull(streams.content().group(Slice.of(name)));
+            streams.openForWrite(slice);
+            var group = Objects.requireNonNull(streams.content().findGroup(Slice.of(name)));
             for (int i = 0; i < 10; i++) {
                 var id = anyId(model, random);
                 boolean was = expected.pending.remove(id) != null;
@@ -498,13 +499,13 @@ class StreamsTest {
             append("s", new StreamId(1, i), Collections.nCopies(2 * fields, "x").toArray(String[]::new));
         }
 
-        assertTrue(streams.claim(Slice.of("s")));
-        assertEquals(3, streams.content().chunks());
+        assertTrue(streams.openForWrite(Slice.of("s")));
+        assertEquals(3, streams.content().chunkCount());
     }
 
     /// The counts of a chunk change their width at 128. One of these sizes puts it at the end of its size class.
     @Test
-    void deletionKeepsTheBlockOfAChunk() {
+    void deletingAnEntryDoesNotReallocateItsChunk() {
         store.limits("stream-node-max-entries", 129);
         for (int size = 0; size < 260; size++) {
             var key = "s" + size;

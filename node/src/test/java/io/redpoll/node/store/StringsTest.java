@@ -45,7 +45,7 @@ class StringsTest {
     }
 
     @Test
-    void setDropsKeepsAndReplacesTheExpiry() {
+    void setCanDropKeepOrReplaceTheExpiry() {
         store.set("k", "1", 2_000_000);
         store.set("k", "2", Strings.KEEP_EXPIRY);
         assertEquals(2_000_000, store.expiresAt("k"));
@@ -54,11 +54,11 @@ class StringsTest {
         store.set("k", "4", Strings.NO_EXPIRY);
         assertEquals(-1, store.expiresAt("k"));
         assertEquals("4", store.get("k"));
-        assertEquals(0, store.keyspace.volatileKeys(0));
+        assertEquals(0, store.keyspace.volatileKeyCount(0));
     }
 
     @Test
-    void setWithAPastExpiryDeletes() {
+    void setWithAPastExpiryDeletesTheKey() {
         store.set("k", "1");
         store.set("k", "2", store.nowMs);
         assertEquals(1, store.access.changes());
@@ -80,14 +80,14 @@ class StringsTest {
     @Test
     void noKeyIsExpiredDuringReplay() {
         store.set("k", "1", store.nowMs + 10);
-        store.nowMs = Access.BEFORE_ALL;
+        store.nowMs = Access.BEFORE_ANY_EXPIRY;
         store.set("l", "1", 5);
         assertEquals("1", store.get("k"));
         assertEquals("1", store.get("l"));
     }
 
     @Test
-    void appendKeepsTheExpiryAndGrowsByParts() {
+    void repeatedAppendsGrowTheValueAndKeepTheExpiry() {
         store.set("k", "", 2_000_000);
         var expected = new StringBuilder();
         for (int i = 0; i < 5000; i++) {
@@ -146,7 +146,7 @@ class StringsTest {
             assertThrows(ValueTooLongException.class, () -> strings.setRange(Slice.of("n"), offset, Slice.of("x")));
             assertThrows(
                     ValueTooLongException.class,
-                    () -> store.access.bitmaps().set(Slice.of("k"), Math.min(offset, 1L << 59) << 3, 1));
+                    () -> store.access.bitmaps().setBit(Slice.of("k"), Math.min(offset, 1L << 59) << 3, 1));
             assertEquals(0, store.access.changes());
             assertEquals(before, store.get("k"));
             assertNull(store.get("n"));
@@ -154,7 +154,7 @@ class StringsTest {
     }
 
     @Test
-    void smallPairTakesFortyBytesOfARecord() {
+    void recordOfASmallKeyValuePairTakes40Bytes() {
         store.set("0123456789abcdef", "0123456789abcdef");
         long first = store.slab.exactUsedBytes();
         // A key in the same slot, whose first bucket has room.

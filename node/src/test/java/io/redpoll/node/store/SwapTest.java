@@ -41,25 +41,25 @@ class SwapTest {
 
     @Test
     @Rotates
-    void recordAsLargeAsTheLimitReachesTheJournal() throws Exception {
+    void recordAsLargeAsTheMemoryLimitReachesTheJournal() throws Exception {
         runInProcess("record");
     }
 
     @Test
-    void discardedPagesAreNotUsedAtTheLimit() throws Exception {
+    void discardedPagesAreNotReusedAtTheMemoryLimit() throws Exception {
         runInProcess("blocks");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"small values", "large values"})
     @Rotates
-    void residentDataMakesRoomForAGrowingProcess(String scenario) throws Exception {
+    void residentDataIsSwappedOutWhenTheProcessGrows(String scenario) throws Exception {
         runInProcess(scenario);
     }
 
     @Test
     @Rotates
-    void scriptDoesNotKeepItsSlotsAtTheLimit() throws Exception {
+    void scriptDoesNotKeepItsSlotsAtTheMemoryLimit() throws Exception {
         runInProcess("script");
     }
 
@@ -115,12 +115,12 @@ class SwapTest {
                 store.set("key:" + i, value);
             }
             store.access.releaseCachedBlocks();
-            defragmenter.round();
+            defragmenter.runRound();
             assertEquals(0, Swap.PROCESS.swappedBytes());
 
             while (Swap.PROCESS.swappedBytes() < 12 * REGION_BYTES) {
                 MemoryCeiling.PROCESS.addPromisedBytes(REGION_BYTES / 2);
-                defragmenter.round();
+                defragmenter.runRound();
                 assertFalse(MemoryCeiling.isAboveLimitWith(0), "the process is above its limit");
             }
 

@@ -39,7 +39,7 @@ final class TestStore implements AutoCloseable {
         this.slab = slab;
         this.before = slab.exactUsedBytes();
         this.keyspace = new Keyspace(config, slab, () -> nowMs);
-        this.access = keyspace.access();
+        this.access = keyspace.openAccess();
     }
 
     /// Sets the limits for compact encodings.

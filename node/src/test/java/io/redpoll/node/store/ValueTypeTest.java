@@ -111,7 +111,7 @@ class ValueTypeTest {
 
     @ParameterizedTest
     @EnumSource
-    void typeAndEncodingHaveTheNamesOfRedis(Sample sample) {
+    void typeAndEncodingNamesMatchRedis(Sample sample) {
         create(sample, "key");
 
         node.expect("+" + sample.type, "TYPE", "key");
@@ -144,7 +144,7 @@ class ValueTypeTest {
 
     @ParameterizedTest
     @EnumSource
-    void dumpRestoresTheValue(Sample sample) {
+    void dumpedValueCanBeRestored(Sample sample) {
         var content = create(sample, "key");
 
         node.expect("+OK", "RESTORE", "restored", 0, node.dump("key"));
@@ -239,7 +239,7 @@ class ValueTypeTest {
         node.expect("+OK", "CONFIG", "SET", "active-defrag-cycle-max", 99, "active-defrag-cycle-min", 99);
         var defragmenter = node.defragmenter();
 
-        defragmenter.round();
+        defragmenter.runRound();
 
         for (int i = 0; i < FILLERS; i++) {
             node.ask("DEL", "filler" + i);

@@ -416,7 +416,7 @@ final class PsyncLink implements MasterLink {
     }
 
     private static boolean hasKeys(Keyspace keyspace) {
-        for (int database = 0; database < keyspace.databases(); database++) {
+        for (int database = 0; database < keyspace.databaseCount(); database++) {
             if (keyspace.size(database) > 0) {
                 return true;
             }

@@ -134,7 +134,7 @@ public final class RedisMasters implements AutoCloseable {
         var known = client;
         if (known == null) {
             known = new MasterStreamApplier(
-                    data.dispatchers().create(), data.keyspace().databases(), this::failed);
+                    data.dispatchers().create(), data.keyspace().databaseCount(), this::failed);
             client = known;
         }
         return known;

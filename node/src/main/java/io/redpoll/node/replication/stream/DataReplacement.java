@@ -98,7 +98,7 @@ public final class DataReplacement {
         @Nullable Rewrite[] begun = {null};
         data.snapshots().beginApplying();
         try {
-            data.keyspace().swapWith(newKeyspace, () -> {
+            data.keyspace().replaceContentFrom(newKeyspace, () -> {
                 data.keyspace().countChange();
                 replacementOfLibraries.run();
                 resetJournal.run();

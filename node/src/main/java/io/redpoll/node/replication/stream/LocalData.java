@@ -60,7 +60,7 @@ public record LocalData(
 
     public long keys() {
         long keys = 0;
-        for (int database = 0; database < keyspace().databases(); database++) {
+        for (int database = 0; database < keyspace().databaseCount(); database++) {
             keys += keyspace().size(database);
         }
         return keys;
@@ -76,7 +76,7 @@ public record LocalData(
     /// @param isCancelled asked repeatedly while a slow command runs
     /// @return false if the wait was cancelled
     public boolean awaitWrites(BooleanSupplier isCancelled) {
-        if (!keyspace().locks().passAll(isCancelled)) {
+        if (!keyspace().locks().awaitAllCurrentHolders(isCancelled)) {
             return false;
         }
         evictions.awaitAll();

@@ -39,7 +39,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         this.data = data;
         this.dataLoss = dataLoss;
         this.onPublished = onPublished;
-        this.records = new RecordCheck(data.commands().get(), data.keyspace().databases());
+        this.records = new RecordCheck(data.commands().get(), data.keyspace().databaseCount());
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
     }
 
@@ -167,7 +167,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
                     applier.apply(Frame.db(frame), Frame.payloadAddress(frame), Frame.payloadLength(frame));
                 }
             }
-            data.keyspace().loadLimit().require(length); // for the journal
+            data.keyspace().loadLimit().requireRoom(length); // for the journal
         } catch (RuntimeException | StackOverflowError | AssertionError e) {
             data.recovery().missingWrites().applyFailed();
             throw new IllegalStateException(e);

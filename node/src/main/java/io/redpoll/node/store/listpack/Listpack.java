@@ -32,9 +32,9 @@ public final class Listpack {
     public static final int BYTES_MAX = 512 << 10;
 
     private static final int HEADER_BYTES = 6;
-    private static final int COUNT = 4;
+    private static final int COUNT_OFFSET = 4;
     private static final int COUNT_UNKNOWN = 65535;
-    private static final int END = 0xff;
+    private static final int END_MARKER = 0xff;
 
     /// The most bytes that an entry needs besides its text: encoding, length, and the length in reverse. A number needs
     /// no more than this.
@@ -51,8 +51,8 @@ public final class Listpack {
     /// Writes an empty block of [#EMPTY_BYTES].
     public static void create(long listpack) {
         Memory.putInt(listpack, EMPTY_BYTES);
-        Memory.putShort(listpack + COUNT, (short) 0);
-        Memory.putByte(listpack + HEADER_BYTES, (byte) END);
+        Memory.putShort(listpack + COUNT_OFFSET, (short) 0);
+        Memory.putByte(listpack + HEADER_BYTES, (byte) END_MARKER);
     }
 
     /// Size of the whole block in bytes.
@@ -61,7 +61,7 @@ public final class Listpack {
     }
 
     public static int count(long listpack) {
-        int count = Memory.getShort(listpack + COUNT) & 0xffff;
+        int count = Memory.getShort(listpack + COUNT_OFFSET) & 0xffff;
         if (count != COUNT_UNKNOWN) {
             return count;
         }
@@ -78,22 +78,22 @@ public final class Listpack {
 
     /// The first entry, or 0.
     public static long first(long listpack) {
-        return orNone(listpack + HEADER_BYTES);
+        return entryOrZero(listpack + HEADER_BYTES);
     }
 
     /// The last entry, or 0.
     public static long last(long listpack) {
-        return isEmpty(listpack) ? 0 : before(end(listpack));
+        return isEmpty(listpack) ? 0 : entryEndingAt(end(listpack));
     }
 
     /// The next entry, or 0 at the end.
     public static long next(long entry) {
-        return orNone(entry + bytesOf(entry));
+        return entryOrZero(entry + bytesOf(entry));
     }
 
     /// The previous entry, or 0 if there is none.
     public static long previous(long listpack, long entry) {
-        return entry == listpack + HEADER_BYTES ? 0 : before(entry);
+        return entry == listpack + HEADER_BYTES ? 0 : entryEndingAt(entry);
     }
 
     /// The address after the last entry.
@@ -130,12 +130,12 @@ public final class Listpack {
     }
 
     /// Returns the address, or 0 if it points to the block's end marker.
-    public static long orNone(long address) {
-        return (Memory.getByte(address) & 0xff) == END ? 0 : address;
+    public static long entryOrZero(long address) {
+        return (Memory.getByte(address) & 0xff) == END_MARKER ? 0 : address;
     }
 
     /// The entry that ends at an address.
-    private static long before(long entry) {
+    private static long entryEndingAt(long entry) {
         long at = entry - 1;
         long body = 0;
         int shift = 0;
@@ -213,7 +213,7 @@ public final class Listpack {
     }
 
     /// The length of an entry as text.
-    static int length(long entry) {
+    static int textLength(long entry) {
         if (isNumber(entry)) {
             return Numbers.lengthOf(number(entry));
         }
@@ -228,7 +228,7 @@ public final class Listpack {
         if (isNumber(entry)) {
             return value.isLong() && value.toLong() == number(entry);
         }
-        int length = length(entry);
+        int length = textLength(entry);
         return length == value.length() && Memory.equal(entry + bodyBytes(entry) - length, value.address(), length);
     }
 
@@ -285,35 +285,35 @@ public final class Listpack {
 
     /// Whether a block of size `bytes` stays within [#BYTES_MAX] if `entries` entries with `textBytes` bytes of text in
     /// total are added.
-    public static boolean mayGrow(long bytes, long textBytes, int entries) {
+    public static boolean canGrow(long bytes, long textBytes, int entries) {
         return bytes + textBytes + (long) ENTRY_OVERHEAD_MAX * entries <= BYTES_MAX;
     }
 
     /// Inserts a value before an entry, or at [#end(long)]. The block must have [#entryBytes(Slice)] free bytes.
     public static void insert(long listpack, long at, Slice value) {
         int bytes = entryBytes(value);
-        open(listpack, at, bytes);
+        openGap(listpack, at, bytes);
         write(at, value);
-        count(listpack, 1);
+        addToCount(listpack, 1);
     }
 
     /// Like [#insert(long, long, Slice)], for a number.
     public static void insert(long listpack, long at, long number) {
         int bytes = entryBytes(number);
-        open(listpack, at, bytes);
+        openGap(listpack, at, bytes);
         writeNumber(at, number);
-        count(listpack, 1);
+        addToCount(listpack, 1);
     }
 
     /// Replaces the value of an entry. If the new one is larger, the block must have free bytes for the difference.
     public static void replace(long listpack, long entry, Slice value) {
-        resize(listpack, entry, entryBytes(value));
+        resizeEntry(listpack, entry, entryBytes(value));
         write(entry, value);
     }
 
     /// Like [#replace(long, long, Slice)], for a number.
     public static void replace(long listpack, long entry, long number) {
-        resize(listpack, entry, entryBytes(number));
+        resizeEntry(listpack, entry, entryBytes(number));
         writeNumber(entry, number);
     }
 
@@ -326,7 +326,7 @@ public final class Listpack {
         long end = listpack + bytes(listpack);
         Memory.move(to, from, end - to);
         Memory.putInt(listpack, (int) (bytes(listpack) - (to - from)));
-        count(listpack, -count);
+        addToCount(listpack, -count);
     }
 
     /// Inserts a value at the front without moving the others: there must be [#entryBytes(Slice)] free bytes before the
@@ -336,12 +336,12 @@ public final class Listpack {
     public static long insertFirst(long listpack, Slice value) {
         int bytes = entryBytes(value);
         int bytesBefore = bytes(listpack);
-        short count = Memory.getShort(listpack + COUNT);
+        short count = Memory.getShort(listpack + COUNT_OFFSET);
         long moved = listpack - bytes;
         Memory.putInt(moved, bytesBefore + bytes);
-        Memory.putShort(moved + COUNT, count);
+        Memory.putShort(moved + COUNT_OFFSET, count);
         write(start(moved), value);
-        count(moved, 1);
+        addToCount(moved, 1);
         return moved;
     }
 
@@ -350,15 +350,15 @@ public final class Listpack {
     /// @return the new start of the block
     public static long removeFirst(long listpack, int count) {
         int bytesBefore = bytes(listpack);
-        short countBefore = Memory.getShort(listpack + COUNT);
+        short countBefore = Memory.getShort(listpack + COUNT_OFFSET);
         long first = start(listpack);
         for (int i = 0; i < count; i++) {
             first += bytesOf(first);
         }
         long moved = first - HEADER_BYTES;
         Memory.putInt(moved, (int) (bytesBefore - (moved - listpack)));
-        Memory.putShort(moved + COUNT, countBefore);
-        count(moved, -count);
+        Memory.putShort(moved + COUNT_OFFSET, countBefore);
+        addToCount(moved, -count);
         return moved;
     }
 
@@ -378,7 +378,7 @@ public final class Listpack {
         Memory.copy(from, start(target), bytes - HEADER_BYTES);
         Memory.putInt(target, bytes);
         putCount(target, moved);
-        Memory.putByte(from, (byte) END);
+        Memory.putByte(from, (byte) END_MARKER);
         Memory.putInt(listpack, (int) (from + 1 - listpack));
         putCount(listpack, kept);
     }
@@ -392,10 +392,10 @@ public final class Listpack {
     }
 
     private static void putCount(long listpack, int count) {
-        Memory.putShort(listpack + COUNT, (short) Math.min(count, COUNT_UNKNOWN));
+        Memory.putShort(listpack + COUNT_OFFSET, (short) Math.min(count, COUNT_UNKNOWN));
     }
 
-    private static void resize(long listpack, long entry, int bytes) {
+    private static void resizeEntry(long listpack, long entry, int bytes) {
         int before = bytesOf(entry);
         if (before != bytes) {
             long end = listpack + bytes(listpack);
@@ -404,7 +404,7 @@ public final class Listpack {
         }
     }
 
-    private static void open(long listpack, long at, int bytes) {
+    private static void openGap(long listpack, long at, int bytes) {
         assert bytes(listpack) + (long) bytes <= Integer.MAX_VALUE : "a packed block becomes too long";
         long end = listpack + bytes(listpack);
         Memory.move(at, at + bytes, end - at);
@@ -413,11 +413,11 @@ public final class Listpack {
 
     /// Adds `change` to the number of entries in the header. Once the header says "unknown" (65535), it is not changed
     /// here.
-    private static void count(long listpack, int change) {
-        int count = Memory.getShort(listpack + COUNT) & 0xffff;
+    private static void addToCount(long listpack, int change) {
+        int count = Memory.getShort(listpack + COUNT_OFFSET) & 0xffff;
         if (count != COUNT_UNKNOWN) {
             count = Math.min(count + change, COUNT_UNKNOWN);
-            Memory.putShort(listpack + COUNT, (short) count);
+            Memory.putShort(listpack + COUNT_OFFSET, (short) count);
         }
     }
 
@@ -469,10 +469,10 @@ public final class Listpack {
 
     /// Writes the reverse length: seven bits in each byte, the lowest ones last. The highest bit of a byte says that
     /// there is another one before it.
-    private static void writeLength(long at, int body) {
-        int bytes = BackLength.bytes(body);
+    private static void writeLength(long at, int bodyBytes) {
+        int bytes = BackLength.bytes(bodyBytes);
         for (int i = 0; i < bytes; i++) {
-            int part = (body >>> (7 * (bytes - 1 - i))) & 127;
+            int part = (bodyBytes >>> (7 * (bytes - 1 - i))) & 127;
             Memory.putByte(at + i, (byte) (i == 0 ? part : part | 128));
         }
     }

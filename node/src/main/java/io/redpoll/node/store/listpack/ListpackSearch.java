@@ -16,15 +16,15 @@ public final class ListpackSearch {
 
     private static final int HASH_BITS = 16;
 
-    private final int step;
+    private final int entriesPerName;
     private final ListpackText text = new ListpackText();
     private final BitSet filter = new BitSet();
     private int misses;
     private boolean hasFilter;
 
-    /// @param step the number of entries for each name: 2 if a value or a score follows it, otherwise 1
-    public ListpackSearch(int step) {
-        this.step = step;
+    /// @param entriesPerName the number of entries for each name: 2 if a value or a score follows it, otherwise 1
+    public ListpackSearch(int entriesPerName) {
+        this.entriesPerName = entriesPerName;
     }
 
     /// Must be called before another value is searched, or one that another command may have changed.
@@ -34,19 +34,22 @@ public final class ListpackSearch {
     }
 
     /// Must be called for each name that is inserted.
-    public void added(Slice name) {
+    public void onNameAdded(Slice name) {
         if (hasFilter) {
-            filter.set(bit(name));
+            filter.set(filterBitOf(name));
         }
     }
 
     /// The entry of a name, or 0.
     public long find(long listpack, Slice name) {
-        if (hasFilter && !filter.get(bit(name))) {
+        if (hasFilter && !filter.get(filterBitOf(name))) {
             return 0;
         }
-        long entry = Listpack.find(Listpack.first(listpack), name, step);
-        if (entry == 0 && !hasFilter && ++misses >= MISSES_MIN && Listpack.count(listpack) >= NAMES_MIN * step) {
+        long entry = Listpack.find(Listpack.first(listpack), name, entriesPerName);
+        if (entry == 0
+                && !hasFilter
+                && ++misses >= MISSES_MIN
+                && Listpack.count(listpack) >= NAMES_MIN * entriesPerName) {
             buildFilter(listpack);
         }
         return entry;
@@ -56,14 +59,14 @@ public final class ListpackSearch {
         filter.clear();
         int index = 0;
         for (long entry = Listpack.first(listpack); entry != 0; entry = Listpack.next(entry)) {
-            if (index++ % step == 0) {
-                filter.set(bit(text.of(entry)));
+            if (index++ % entriesPerName == 0) {
+                filter.set(filterBitOf(text.of(entry)));
             }
         }
         hasFilter = true;
     }
 
-    private static int bit(Slice name) {
+    private static int filterBitOf(Slice name) {
         return name.hashCode() >>> (Integer.SIZE - HASH_BITS);
     }
 }

@@ -12,11 +12,11 @@ public final class ListpackText {
 
     /// The entry's text, valid until the next call or until the listpack changes.
     public Slice of(long entry) {
-        return Listpack.isNumber(entry) ? number(Listpack.number(entry)) : Listpack.string(entry, view);
+        return Listpack.isNumber(entry) ? ofNumber(Listpack.number(entry)) : Listpack.string(entry, view);
     }
 
     /// A number's text, valid until the next call.
-    public Slice number(long number) {
+    public Slice ofNumber(long number) {
         return view.point(digits.address(), Numbers.write(digits.address(), number));
     }
 }

@@ -23,10 +23,10 @@ import io.redpoll.platform.bytes.Memory;
 final class AddressList {
     private static final int PAGE_BLOCKS_MAX = 1024;
     private static final int HEADER_BYTES = 8;
-    private static final int CAPACITY = 4;
-    private static final int PAGES = 8;
-    private static final int STARTS = 16;
-    private static final int PAGED_BYTES = 24;
+    private static final int CAPACITY_OFFSET = 4;
+    private static final int PAGES_OFFSET = 8;
+    private static final int PAGE_STARTS_OFFSET = 16;
+    private static final int PAGED_HEADER_BYTES = 24;
 
     private AddressList() {}
 
@@ -35,7 +35,7 @@ final class AddressList {
     }
 
     static long at(long list, int index) {
-        return Memory.getLong(place(list, index));
+        return Memory.getLong(cellAddress(list, index));
     }
 
     /// Inserts a block at an index from 0 to [#count(long)].
@@ -46,10 +46,10 @@ final class AddressList {
         long paged = isPaged(list) ? list : createPaged(cache, list);
         int page = pageOf(paged, index);
         if (count(page(paged, page)) == PAGE_BLOCKS_MAX) {
-            split(cache, paged, page);
+            splitPage(cache, paged, page);
             page = pageOf(paged, index);
         }
-        setPage(paged, page, insertValue(cache, page(paged, page), index - start(paged, page), block));
+        setPage(paged, page, insertValue(cache, page(paged, page), index - pageStartIndex(paged, page), block));
         addToCounts(paged, page, 1);
         return paged;
     }
@@ -66,12 +66,12 @@ final class AddressList {
         }
         int page = pageOf(list, index);
         long array = page(list, page);
-        removeValue(array, index - start(list, page));
+        removeValue(array, index - pageStartIndex(list, page));
         addToCounts(list, page, -1);
         if (count(array) == 0) {
             free(cache, array);
             removeValue(pages(list), page);
-            removeValue(starts(list), page);
+            removeValue(pageStarts(list), page);
         }
         return list;
     }
@@ -81,9 +81,9 @@ final class AddressList {
         if (!isPaged(list)) {
             return list == 0 ? 0 : mover.move(list, bytes(list));
         }
-        Memory.putLong(list + PAGES, move(mover, pages(list)));
-        Memory.putLong(list + STARTS, move(mover, starts(list)));
-        return mover.move(list, PAGED_BYTES);
+        Memory.putLong(list + PAGES_OFFSET, move(mover, pages(list)));
+        Memory.putLong(list + PAGE_STARTS_OFFSET, move(mover, pageStarts(list)));
+        return mover.move(list, PAGED_HEADER_BYTES);
     }
 
     /// Like [#move(BlockMover, long)], for the block at an index and its page. Returns the address of the block.
@@ -93,7 +93,7 @@ final class AddressList {
             setPage(list, page, move(mover, page(list, page)));
         }
         long moved = mover.move(at(list, index), blockBytes);
-        Memory.putLong(place(list, index), moved);
+        Memory.putLong(cellAddress(list, index), moved);
         return moved;
     }
 
@@ -102,7 +102,7 @@ final class AddressList {
         if (!isPaged(list)) {
             return list == 0 ? 0 : SizeClass.roundUp(arrayBytes(capacity(list)));
         }
-        long bytes = SizeClass.roundUp(PAGED_BYTES) + bytes(pages(list)) + bytes(starts(list));
+        long bytes = SizeClass.roundUp(PAGED_HEADER_BYTES) + bytes(pages(list)) + bytes(pageStarts(list));
         for (int page = 0; page < count(pages(list)); page++) {
             bytes += bytes(page(list, page));
         }
@@ -116,19 +116,19 @@ final class AddressList {
                 free(cache, page(list, page));
             }
             free(cache, pages(list));
-            free(cache, starts(list));
-            cache.free(list, PAGED_BYTES);
+            free(cache, pageStarts(list));
+            cache.free(list, PAGED_HEADER_BYTES);
         } else if (list != 0) {
             cache.free(list, arrayBytes(capacity(list)));
         }
     }
 
-    private static long place(long list, int index) {
+    private static long cellAddress(long list, int index) {
         if (!isPaged(list)) {
-            return value(list, index);
+            return valueAddress(list, index);
         }
         int page = pageOf(list, index);
-        return value(page(list, page), index - start(list, page));
+        return valueAddress(page(list, page), index - pageStartIndex(list, page));
     }
 
     private static boolean isPaged(long list) {
@@ -136,32 +136,32 @@ final class AddressList {
     }
 
     private static long createPaged(SlabCache cache, long firstPage) {
-        long paged = cache.allocate(PAGED_BYTES);
+        long paged = cache.allocate(PAGED_HEADER_BYTES);
         Memory.putInt(paged, count(firstPage));
-        Memory.putInt(paged + CAPACITY, 0);
-        Memory.putLong(paged + PAGES, insertValue(cache, 0, 0, firstPage));
-        Memory.putLong(paged + STARTS, insertValue(cache, 0, 0, 0));
+        Memory.putInt(paged + CAPACITY_OFFSET, 0);
+        Memory.putLong(paged + PAGES_OFFSET, insertValue(cache, 0, 0, firstPage));
+        Memory.putLong(paged + PAGE_STARTS_OFFSET, insertValue(cache, 0, 0, 0));
         return paged;
     }
 
     private static long pages(long paged) {
-        return Memory.getLong(paged + PAGES);
+        return Memory.getLong(paged + PAGES_OFFSET);
     }
 
-    private static long starts(long paged) {
-        return Memory.getLong(paged + STARTS);
+    private static long pageStarts(long paged) {
+        return Memory.getLong(paged + PAGE_STARTS_OFFSET);
     }
 
     private static long page(long paged, int page) {
-        return Memory.getLong(value(pages(paged), page));
+        return Memory.getLong(valueAddress(pages(paged), page));
     }
 
     private static void setPage(long paged, int page, long array) {
-        Memory.putLong(value(pages(paged), page), array);
+        Memory.putLong(valueAddress(pages(paged), page), array);
     }
 
-    private static int start(long paged, int page) {
-        return (int) Memory.getLong(value(starts(paged), page));
+    private static int pageStartIndex(long paged, int page) {
+        return (int) Memory.getLong(valueAddress(pageStarts(paged), page));
     }
 
     /// The number of the last page that starts at or before an index.
@@ -170,7 +170,7 @@ final class AddressList {
         int high = count(pages(paged)) - 1;
         while (low < high) {
             int middle = (low + high + 1) >>> 1;
-            if (start(paged, middle) <= index) {
+            if (pageStartIndex(paged, middle) <= index) {
                 low = middle;
             } else {
                 high = middle - 1;
@@ -181,24 +181,27 @@ final class AddressList {
 
     private static void addToCounts(long paged, int changedPage, int change) {
         Memory.putInt(paged, count(paged) + change);
-        long starts = starts(paged);
-        long end = value(starts, count(starts));
-        for (long start = value(starts, changedPage + 1); start < end; start += Long.BYTES) {
+        long starts = pageStarts(paged);
+        long end = valueAddress(starts, count(starts));
+        for (long start = valueAddress(starts, changedPage + 1); start < end; start += Long.BYTES) {
             Memory.putLong(start, Memory.getLong(start) + change);
         }
     }
 
-    private static void split(SlabCache cache, long paged, int page) {
+    private static void splitPage(SlabCache cache, long paged, int page) {
         long full = page(paged, page);
         int half = PAGE_BLOCKS_MAX / 2;
         setPage(paged, page, copy(cache, full, 0, half, half));
-        Memory.putLong(paged + PAGES, insertValue(cache, pages(paged), page + 1, copy(cache, full, half, half, half)));
-        Memory.putLong(paged + STARTS, insertValue(cache, starts(paged), page + 1, start(paged, page) + (long) half));
+        Memory.putLong(
+                paged + PAGES_OFFSET, insertValue(cache, pages(paged), page + 1, copy(cache, full, half, half, half)));
+        Memory.putLong(
+                paged + PAGE_STARTS_OFFSET,
+                insertValue(cache, pageStarts(paged), page + 1, pageStartIndex(paged, page) + (long) half));
         free(cache, full);
     }
 
     /// The address of a value in an array.
-    private static long value(long array, int index) {
+    private static long valueAddress(long array, int index) {
         return array + arrayBytes(index);
     }
 
@@ -207,7 +210,7 @@ final class AddressList {
     }
 
     private static int capacity(long array) {
-        return array == 0 ? 0 : Memory.getInt(array + CAPACITY);
+        return array == 0 ? 0 : Memory.getInt(array + CAPACITY_OFFSET);
     }
 
     private static long insertValue(SlabCache cache, long array, int index, long value) {
@@ -217,24 +220,24 @@ final class AddressList {
             grown = copy(cache, array, 0, count, Math.max(1, count + Math.ceilDiv(count, 2)));
             free(cache, array);
         }
-        Memory.move(value(grown, index), value(grown, index + 1), (long) Long.BYTES * (count - index));
-        Memory.putLong(value(grown, index), value);
+        Memory.move(valueAddress(grown, index), valueAddress(grown, index + 1), (long) Long.BYTES * (count - index));
+        Memory.putLong(valueAddress(grown, index), value);
         Memory.putInt(grown, count + 1);
         return grown;
     }
 
     private static void removeValue(long array, int index) {
         int count = count(array) - 1;
-        Memory.move(value(array, index + 1), value(array, index), (long) Long.BYTES * (count - index));
+        Memory.move(valueAddress(array, index + 1), valueAddress(array, index), (long) Long.BYTES * (count - index));
         Memory.putInt(array, count);
     }
 
     private static long copy(SlabCache cache, long array, int from, int count, int capacity) {
         long copy = cache.allocate(arrayBytes(capacity));
         Memory.putInt(copy, count);
-        Memory.putInt(copy + CAPACITY, capacity);
+        Memory.putInt(copy + CAPACITY_OFFSET, capacity);
         if (count > 0) {
-            Memory.copy(value(array, from), value(copy, 0), (long) Long.BYTES * count);
+            Memory.copy(valueAddress(array, from), valueAddress(copy, 0), (long) Long.BYTES * count);
         }
         return copy;
     }

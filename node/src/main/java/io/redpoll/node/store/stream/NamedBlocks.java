@@ -23,11 +23,11 @@ final class NamedBlocks {
     ///
     /// @param fieldBytes the size of these fields
     static long create(SlabCache cache, int fieldBytes, Slice name) {
-        int begin = HEADER_BYTES + fieldBytes;
-        long block = cache.allocate(begin + (long) name.length());
+        int nameOffset = HEADER_BYTES + fieldBytes;
+        long block = cache.allocate(nameOffset + (long) name.length());
         Memory.putInt(block, name.length());
-        Memory.putInt(block + 4, begin);
-        Memory.copy(name.address(), block + begin, name.length());
+        Memory.putInt(block + 4, nameOffset);
+        Memory.copy(name.address(), block + nameOffset, name.length());
         return block;
     }
 
@@ -45,21 +45,21 @@ final class NamedBlocks {
 
     /// The block of that name, or 0.
     static long find(long list, Slice name) {
-        int index = search(list, name);
+        int index = insertionIndex(list, name);
         if (index == AddressList.count(list)) {
             return 0;
         }
         long block = AddressList.at(list, index);
-        return compare(block, name) == 0 ? block : 0;
+        return compareName(block, name) == 0 ? block : 0;
     }
 
     /// Number of names that precede a name.
-    static int search(long list, Slice name) {
+    static int insertionIndex(long list, Slice name) {
         int low = 0;
         int high = AddressList.count(list);
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (compare(AddressList.at(list, middle), name) < 0) {
+            if (compareName(AddressList.at(list, middle), name) < 0) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -68,7 +68,7 @@ final class NamedBlocks {
         return low;
     }
 
-    private static int compare(long block, Slice name) {
+    private static int compareName(long block, Slice name) {
         return Memory.compare(block + Memory.getInt(block + 4), Memory.getInt(block), name.address(), name.length());
     }
 
@@ -76,14 +76,14 @@ final class NamedBlocks {
     ///
     /// @return the list, which may have moved
     static long add(SlabCache cache, long list, long block, Slice name) {
-        return AddressList.insert(cache, list, search(list, name), block);
+        return AddressList.insert(cache, list, insertionIndex(list, name), block);
     }
 
     /// Removes a block from the list, without freeing it.
     ///
     /// @return the list; 0 if it is empty now
     static long remove(SlabCache cache, long list, long block) {
-        int index = search(list, name(block, new Slice()));
+        int index = insertionIndex(list, name(block, new Slice()));
         assert AddressList.at(list, index) == block;
         return AddressList.remove(cache, list, index);
     }

@@ -18,73 +18,75 @@ import io.redpoll.platform.bytes.Slice;
 ///
 /// During the iteration, only the times and counts of the records may change. Used by one thread at a time.
 public final class PendingEntries {
-    static final int BYTES = 24;
+    static final int RECORD_BYTES = 24;
 
-    private static final int DELIVERED = 8;
-    private static final int COUNT = 16;
+    private static final int DELIVERED_MS_OFFSET = 8;
+    private static final int DELIVERY_COUNT_OFFSET = 16;
 
     private final TreeCursor cursor = new TreeCursor();
     private final StreamIdText idText = new StreamIdText();
-    private final Slice name = new Slice();
-    private boolean begun;
+    private final Slice consumerNameView = new Slice();
+    private boolean isStarted;
 
-    static long create(SlabCache cache, long consumer, long deliveredMs, long count) {
-        long record = cache.allocate(BYTES);
-        set(record, consumer, deliveredMs, count);
+    static long createRecord(SlabCache cache, long consumer, long deliveredMs, long deliveryCount) {
+        long record = cache.allocate(RECORD_BYTES);
+        writeRecord(record, consumer, deliveredMs, deliveryCount);
         return record;
     }
 
-    static void set(long record, long consumer, long deliveredMs, long count) {
+    static void writeRecord(long record, long consumer, long deliveredMs, long deliveryCount) {
         Memory.putLong(record, consumer);
-        Memory.putLong(record + DELIVERED, deliveredMs);
-        Memory.putLong(record + COUNT, count < 0 ? Long.MAX_VALUE : count); // negative after an overflow
+        Memory.putLong(record + DELIVERED_MS_OFFSET, deliveredMs);
+        Memory.putLong(
+                record + DELIVERY_COUNT_OFFSET,
+                deliveryCount < 0 ? Long.MAX_VALUE : deliveryCount); // negative after an overflow
     }
 
     static void setConsumer(long record, long consumer) {
         Memory.putLong(record, consumer);
     }
 
-    static long consumer(long record) {
+    static long consumerBlock(long record) {
         return Memory.getLong(record);
     }
 
     static long deliveredMs(long record) {
-        return Memory.getLong(record + DELIVERED);
+        return Memory.getLong(record + DELIVERED_MS_OFFSET);
     }
 
-    static long count(long record) {
-        return Memory.getLong(record + COUNT);
+    static long deliveryCount(long record) {
+        return Memory.getLong(record + DELIVERY_COUNT_OFFSET);
     }
 
     /// Begins before the first entry.
     PendingEntries openAll(long root) {
-        begun = false;
-        cursor.first(root);
+        isStarted = false;
+        cursor.seekFirst(root);
         return this;
     }
 
     /// Begins before the first entry with this id or a greater one.
-    PendingEntries open(CountedTree tree, long root, long ms, long seq) {
-        begun = false;
-        tree.atLeast(root, ms, seq, cursor);
+    PendingEntries openFrom(CountedTree tree, long root, long ms, long seq) {
+        isStarted = false;
+        tree.seekAtLeast(root, ms, seq, cursor);
         return this;
     }
 
     /// Moves to the next pending entry; false at the end.
     public boolean next() {
-        if (begun) {
+        if (isStarted) {
             return cursor.next();
         }
-        begun = true;
+        isStarted = true;
         return cursor.isAtEntry();
     }
 
     public long ms() {
-        return cursor.first();
+        return cursor.keyHigh();
     }
 
     public long seq() {
-        return cursor.second();
+        return cursor.keyLow();
     }
 
     public StreamId id() {
@@ -97,8 +99,8 @@ public final class PendingEntries {
     }
 
     /// The name of the entry's consumer.
-    public Slice consumer() {
-        return NamedBlocks.name(consumer(record()), name);
+    public Slice consumerName() {
+        return NamedBlocks.name(consumerBlock(record()), consumerNameView);
     }
 
     public long deliveredMs() {
@@ -106,13 +108,13 @@ public final class PendingEntries {
     }
 
     /// How often it was delivered.
-    public long count() {
-        return count(record());
+    public long deliveryCount() {
+        return deliveryCount(record());
     }
 
     /// Records another delivery to the same consumer.
     void deliverAgain(long nowMs) {
-        set(record(), consumer(record()), nowMs, count() + 1);
+        writeRecord(record(), consumerBlock(record()), nowMs, deliveryCount() + 1);
     }
 
     long record() {

@@ -1,9 +1,9 @@
 package io.redpoll.node.store.stream;
 
-import static io.redpoll.node.store.stream.StreamProducers.BY_ENTRY;
-import static io.redpoll.node.store.stream.StreamProducers.BY_NAME;
-import static io.redpoll.node.store.stream.StreamProducers.LIST;
-import static io.redpoll.node.store.stream.StreamProducers.NEXT;
+import static io.redpoll.node.store.stream.StreamProducers.IDS_BY_ENTRY_OFFSET;
+import static io.redpoll.node.store.stream.StreamProducers.IDS_BY_NAME_OFFSET;
+import static io.redpoll.node.store.stream.StreamProducers.NEXT_TO_CLEAN_OFFSET;
+import static io.redpoll.node.store.stream.StreamProducers.PRODUCER_LIST_OFFSET;
 
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.node.store.tree.CountedTree;
@@ -23,7 +23,7 @@ public final class ProducerIds {
     private final SlabCache cache;
     private final CountedTree tree;
     private final TreeCursor cursor = new TreeCursor();
-    private long opened;
+    private long openedProducer;
 
     ProducerIds(StreamEditor stream, SlabCache cache, CountedTree tree) {
         this.stream = stream;
@@ -32,122 +32,136 @@ public final class ProducerIds {
     }
 
     /// The entry that the producer has added with this id; null if there was none, or if the id was forgotten.
-    public @Nullable StreamId find(Slice producer, Slice id) {
-        long block = StreamRoot.producers(stream.root());
-        long producerBlock = block == 0 ? 0 : NamedBlocks.find(Memory.getLong(block + LIST), producer);
-        long found = producerBlock == 0 ? 0 : NamedBlocks.find(StreamProducers.byName(producerBlock), id);
+    public @Nullable StreamId findEntryId(Slice producer, Slice id) {
+        long block = StreamRoot.producersBlock(stream.root());
+        long producerBlock = block == 0 ? 0 : NamedBlocks.find(Memory.getLong(block + PRODUCER_LIST_OFFSET), producer);
+        long found = producerBlock == 0 ? 0 : NamedBlocks.find(StreamProducers.idsByName(producerBlock), id);
         if (found == 0) {
             return null;
         }
-        var entry = StreamProducers.entry(found);
+        var entry = StreamProducers.entryIdOf(found);
         return isExpired(block, entry.ms()) ? null : entry;
     }
 
     /// Counts an entry that was sent again.
     public void countDuplicate() {
-        long at = StreamRoot.producers(stream.root()) + StreamProducers.DUPLICATES;
+        long at = StreamRoot.producersBlock(stream.root()) + StreamProducers.DUPLICATES_OFFSET;
         Memory.putLong(at, Memory.getLong(at) + 1);
     }
 
     /// @param entryMs unsigned, so that the expired ids of a producer are always its first ones
     private boolean isExpired(long block, long entryMs) {
-        return entryMs >= 0 && entryMs <= stream.nowMs() - 1000L * Memory.getInt(block + StreamProducers.SECONDS);
+        return entryMs >= 0
+                && entryMs <= stream.nowMs() - 1000L * Memory.getInt(block + StreamProducers.RETENTION_OFFSET);
     }
 
     /// Records the producer's id for an entry. The producer must not have this id yet, unless it has expired.
     public void add(Slice producer, Slice id, StreamId entry) {
-        open(producer);
+        openProducer(producer);
         add(id, entry);
         close();
     }
 
-    /// Like [#add(Slice, Slice, StreamId)], for the [opened][#open(Slice)] producer.
+    /// Like [#add(Slice, Slice, StreamId)], for the [opened][#openProducer(Slice)] producer.
     public void add(Slice id, StreamId entry) {
-        long block = block();
-        Memory.putLong(block + StreamProducers.ADDED, Memory.getLong(block + StreamProducers.ADDED) + 1);
+        long block = findOrCreateProducersBlock();
+        Memory.putLong(
+                block + StreamProducers.IDS_ADDED_OFFSET, Memory.getLong(block + StreamProducers.IDS_ADDED_OFFSET) + 1);
         stream.countChange();
-        removeOld(block, opened, Memory.getInt(block + StreamProducers.IDS_MAX) - 1);
-        removeEqual(opened, id, entry);
+        removeOldIds(block, openedProducer, Memory.getInt(block + StreamProducers.IDS_MAX_OFFSET) - 1);
+        removeConflictingIds(openedProducer, id, entry);
         long added = NamedBlocks.create(cache, StreamProducers.ID_BYTES, id);
-        Memory.putLong(added + StreamProducers.ENTRY, entry.ms());
-        Memory.putLong(added + StreamProducers.ENTRY + 8, entry.seq());
-        Memory.putLong(opened + BY_ENTRY, tree.insert(StreamProducers.byEntry(opened), entry.ms(), entry.seq(), added));
-        Memory.putLong(opened + BY_NAME, NamedBlocks.add(cache, StreamProducers.byName(opened), added, id));
+        Memory.putLong(added + StreamProducers.ENTRY_ID_OFFSET, entry.ms());
+        Memory.putLong(added + StreamProducers.ENTRY_ID_OFFSET + 8, entry.seq());
+        Memory.putLong(
+                openedProducer + IDS_BY_ENTRY_OFFSET,
+                tree.insert(StreamProducers.idsByEntry(openedProducer), entry.ms(), entry.seq(), added));
+        Memory.putLong(
+                openedProducer + IDS_BY_NAME_OFFSET,
+                NamedBlocks.add(cache, StreamProducers.idsByName(openedProducer), added, id));
         for (int i = 0; i < CLEANED_PER_ADD; i++) {
-            cleanNext(block, opened);
+            cleanNextProducer(block, openedProducer);
         }
     }
 
     /// Finds or creates a producer, so that a load reads its name once for all of its ids. The same command must add at
     /// least one id, and then call [#close()].
-    public void open(Slice producer) {
-        long block = block();
-        long list = Memory.getLong(block + LIST);
-        opened = NamedBlocks.find(list, producer);
-        if (opened != 0) {
+    public void openProducer(Slice producer) {
+        long block = findOrCreateProducersBlock();
+        long list = Memory.getLong(block + PRODUCER_LIST_OFFSET);
+        openedProducer = NamedBlocks.find(list, producer);
+        if (openedProducer != 0) {
             return;
         }
         if (list != 0) { // a load adds producers at the end, so expired ones do not pile up
-            clean(block, AddressList.at(list, AddressList.count(list) - 1), 0);
-            list = Memory.getLong(block + LIST);
+            cleanProducer(block, AddressList.at(list, AddressList.count(list) - 1), 0);
+            list = Memory.getLong(block + PRODUCER_LIST_OFFSET);
         }
-        opened = NamedBlocks.create(cache, StreamProducers.PRODUCER_BYTES, producer);
-        Memory.putLong(opened + BY_ENTRY, 0);
-        Memory.putLong(opened + BY_NAME, 0);
-        Memory.putLong(block + LIST, NamedBlocks.add(cache, list, opened, producer));
+        openedProducer = NamedBlocks.create(cache, StreamProducers.PRODUCER_BYTES, producer);
+        Memory.putLong(openedProducer + IDS_BY_ENTRY_OFFSET, 0);
+        Memory.putLong(openedProducer + IDS_BY_NAME_OFFSET, 0);
+        Memory.putLong(block + PRODUCER_LIST_OFFSET, NamedBlocks.add(cache, list, openedProducer, producer));
     }
 
     /// Called after the last id of the opened producer.
     public void close() {
         if (stream.isReplaying()) {
-            clean(block(), opened, 0); // the master may have done so later, and its order of cleaning is in no snapshot
+            cleanProducer(
+                    findOrCreateProducersBlock(),
+                    openedProducer,
+                    0); // the master may have done so later, and its order of cleaning is in no snapshot
         }
-        opened = 0;
+        openedProducer = 0;
     }
 
     /// Removes the id with this name and the id that refers to this entry, if they exist. A replayed command may repeat
     /// either.
-    private void removeEqual(long producer, Slice id, StreamId entry) {
-        long sameName = NamedBlocks.find(StreamProducers.byName(producer), id);
+    private void removeConflictingIds(long producer, Slice id, StreamId entry) {
+        long sameName = NamedBlocks.find(StreamProducers.idsByName(producer), id);
         if (sameName != 0) {
-            remove(producer, sameName);
+            removeId(producer, sameName);
         }
-        if (tree.find(StreamProducers.byEntry(producer), entry.ms(), entry.seq(), CountedTree.NO_ITEM, cursor)) {
-            remove(producer, cursor.item());
-        }
-    }
-
-    /// Removes the expired ids of a producer, and then its oldest ids until at most `kept` are left.
-    private void removeOld(long block, long producer, int kept) {
-        while (cursor.first(StreamProducers.byEntry(producer))
-                && (isExpired(block, cursor.first()) || AddressList.count(StreamProducers.byName(producer)) > kept)) {
-            remove(producer, cursor.item());
+        if (tree.find(StreamProducers.idsByEntry(producer), entry.ms(), entry.seq(), CountedTree.NO_ITEM, cursor)) {
+            removeId(producer, cursor.item());
         }
     }
 
-    private void remove(long producer, long id) {
-        var entry = StreamProducers.entry(id);
+    /// Removes the expired ids of a producer, and then its oldest ids until at most `keptIdsMax` are left.
+    private void removeOldIds(long block, long producer, int keptIdsMax) {
+        while (cursor.seekFirst(StreamProducers.idsByEntry(producer))
+                && (isExpired(block, cursor.keyHigh())
+                        || AddressList.count(StreamProducers.idsByName(producer)) > keptIdsMax)) {
+            removeId(producer, cursor.item());
+        }
+    }
+
+    private void removeId(long producer, long id) {
+        var entry = StreamProducers.entryIdOf(id);
         Memory.putLong(
-                producer + BY_ENTRY,
-                tree.remove(StreamProducers.byEntry(producer), entry.ms(), entry.seq(), CountedTree.NO_ITEM));
-        Memory.putLong(producer + BY_NAME, NamedBlocks.remove(cache, StreamProducers.byName(producer), id));
+                producer + IDS_BY_ENTRY_OFFSET,
+                tree.remove(StreamProducers.idsByEntry(producer), entry.ms(), entry.seq(), CountedTree.NO_ITEM));
+        Memory.putLong(
+                producer + IDS_BY_NAME_OFFSET, NamedBlocks.remove(cache, StreamProducers.idsByName(producer), id));
         NamedBlocks.free(cache, id);
     }
 
-    private void cleanNext(long block, long except) {
-        long list = Memory.getLong(block + LIST);
-        long next = Memory.getLong(block + NEXT);
+    private void cleanNextProducer(long block, long keptProducer) {
+        long list = Memory.getLong(block + PRODUCER_LIST_OFFSET);
+        long next = Memory.getLong(block + NEXT_TO_CLEAN_OFFSET);
         int index = next < AddressList.count(list) ? (int) next : 0;
         long producer = AddressList.at(list, index);
-        Memory.putLong(block + NEXT, index + 1L);
-        clean(block, producer, except);
+        Memory.putLong(block + NEXT_TO_CLEAN_OFFSET, index + 1L);
+        cleanProducer(block, producer, keptProducer);
     }
 
-    /// Removes the expired ids of a producer, and the producer itself if it has none left and is not `except`.
-    private void clean(long block, long producer, long except) {
-        removeOld(block, producer, Integer.MAX_VALUE);
-        if (producer != except && StreamProducers.byName(producer) == 0) {
-            Memory.putLong(block + LIST, NamedBlocks.remove(cache, Memory.getLong(block + LIST), producer));
+    /// Removes the expired ids of a producer, and the producer itself if it has none left and is not
+    /// `keptProducer`.
+    private void cleanProducer(long block, long producer, long keptProducer) {
+        removeOldIds(block, producer, Integer.MAX_VALUE);
+        if (producer != keptProducer && StreamProducers.idsByName(producer) == 0) {
+            Memory.putLong(
+                    block + PRODUCER_LIST_OFFSET,
+                    NamedBlocks.remove(cache, Memory.getLong(block + PRODUCER_LIST_OFFSET), producer));
             NamedBlocks.free(cache, producer);
         }
     }
@@ -158,39 +172,39 @@ public final class ProducerIds {
     /// @param seconds 0 to keep the setting
     /// @param idsMax 0 to keep the setting
     public void configure(int seconds, int idsMax) {
-        long block = block();
-        int newSeconds = seconds == 0 ? Memory.getInt(block + StreamProducers.SECONDS) : seconds;
-        int newIdsMax = idsMax == 0 ? Memory.getInt(block + StreamProducers.IDS_MAX) : idsMax;
-        if (newSeconds != Memory.getInt(block + StreamProducers.SECONDS)
-                || newIdsMax != Memory.getInt(block + StreamProducers.IDS_MAX)) {
-            StreamProducers.freeAll(cache, Memory.getLong(block + LIST));
-            Memory.putLong(block + LIST, 0);
-            Memory.putInt(block + StreamProducers.SECONDS, newSeconds);
-            Memory.putInt(block + StreamProducers.IDS_MAX, newIdsMax);
+        long block = findOrCreateProducersBlock();
+        int newSeconds = seconds == 0 ? Memory.getInt(block + StreamProducers.RETENTION_OFFSET) : seconds;
+        int newIdsMax = idsMax == 0 ? Memory.getInt(block + StreamProducers.IDS_MAX_OFFSET) : idsMax;
+        if (newSeconds != Memory.getInt(block + StreamProducers.RETENTION_OFFSET)
+                || newIdsMax != Memory.getInt(block + StreamProducers.IDS_MAX_OFFSET)) {
+            StreamProducers.freeProducerList(cache, Memory.getLong(block + PRODUCER_LIST_OFFSET));
+            Memory.putLong(block + PRODUCER_LIST_OFFSET, 0);
+            Memory.putInt(block + StreamProducers.RETENTION_OFFSET, newSeconds);
+            Memory.putInt(block + StreamProducers.IDS_MAX_OFFSET, newIdsMax);
         }
         stream.countChange();
     }
 
     /// Sets the counters of a stream that is being loaded.
-    public void count(long added, long duplicates) {
-        long block = block();
-        Memory.putLong(block + StreamProducers.ADDED, added);
-        Memory.putLong(block + StreamProducers.DUPLICATES, duplicates);
+    public void setCounters(long added, long duplicates) {
+        long block = findOrCreateProducersBlock();
+        Memory.putLong(block + StreamProducers.IDS_ADDED_OFFSET, added);
+        Memory.putLong(block + StreamProducers.DUPLICATES_OFFSET, duplicates);
     }
 
     /// The block of the stream, created with the configured limits if there is none.
-    private long block() {
+    private long findOrCreateProducersBlock() {
         long root = stream.root();
-        long block = StreamRoot.producers(root);
+        long block = StreamRoot.producersBlock(root);
         if (block == 0) {
             block = cache.allocate(StreamProducers.BYTES);
             for (int i = 0; i < StreamProducers.BYTES; i += Long.BYTES) {
                 Memory.putLong(block + i, 0);
             }
             var limits = stream.limits();
-            Memory.putInt(block + StreamProducers.SECONDS, limits.streamIdempotencySeconds());
-            Memory.putInt(block + StreamProducers.IDS_MAX, limits.streamIdempotentIdsMax());
-            StreamRoot.setProducers(root, block);
+            Memory.putInt(block + StreamProducers.RETENTION_OFFSET, limits.streamIdempotencySeconds());
+            Memory.putInt(block + StreamProducers.IDS_MAX_OFFSET, limits.streamIdempotentIdsMax());
+            StreamRoot.setProducersBlock(root, block);
         }
         return block;
     }

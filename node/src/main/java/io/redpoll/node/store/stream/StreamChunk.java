@@ -18,11 +18,11 @@ import java.util.function.IntFunction;
 /// reference to the chunk. A deleted entry is only marked, and stays until its chunk is freed or rebuilt. This class
 /// defines the layout; the caller owns the block.
 final class StreamChunk {
-    static final int DELETED = 1;
-    static final int SAME_FIELDS = 2;
+    static final int FLAG_DELETED = 1;
+    static final int FLAG_SAME_FIELDS = 2;
 
     /// The count of numbers in the master entry.
-    static final int MASTER_NUMBERS = 4;
+    static final int MASTER_NUMBER_COUNT = 4;
 
     /// The end of a deleted entry that only holds a place: one field of its own, and the count of its elements.
     private static final int[] PLACEHOLDER_FIELDS = {1, 0, 0, 6};
@@ -32,32 +32,32 @@ final class StreamChunk {
     private static final int PLACEHOLDERS_MAX = 8;
 
     /// The numbers at the start of an entry: its flags and its id.
-    private static final int HEAD_NUMBERS = 3;
+    private static final int HEAD_NUMBER_COUNT = 3;
 
     private StreamChunk() {}
 
     /// Number of entries that are not deleted.
-    static long live(long chunk) {
+    static long liveCount(long chunk) {
         return Listpack.number(Listpack.first(chunk));
     }
 
     /// Number of deleted entries.
-    static long deleted(long chunk) {
+    static long deletedCount(long chunk) {
         return Listpack.number(Listpack.next(Listpack.first(chunk)));
     }
 
     /// The listpack entry that holds the number of field names in the master entry.
-    static long names(long chunk) {
+    static long nameCountAddress(long chunk) {
         return Listpack.next(Listpack.next(Listpack.first(chunk)));
     }
 
     /// The listpack entry that holds the flags of the last stream entry.
-    static long last(long chunk) {
-        return startOf(chunk, Listpack.last(chunk));
+    static long lastEntry(long chunk) {
+        return entryEndingWith(chunk, Listpack.last(chunk));
     }
 
     /// The listpack entry that holds the flags of the stream entry that ends with `end`.
-    private static long startOf(long chunk, long end) {
+    private static long entryEndingWith(long chunk, long end) {
         long at = end;
         for (long left = Listpack.number(at); left > 0; left--) {
             at = Listpack.previous(chunk, at);
@@ -66,8 +66,8 @@ final class StreamChunk {
     }
 
     /// Size of a new chunk with one entry, whose names and values begin at `from`.
-    static long bytes(IntFunction<Slice> words, int from, int pairs) {
-        return emptyBytes(words, from, pairs) + sameBytes(0, 0, words, from, pairs);
+    static long newChunkBytes(IntFunction<Slice> words, int from, int pairs) {
+        return emptyBytes(words, from, pairs) + sameFieldsEntryBytes(0, 0, words, from, pairs);
     }
 
     /// Size of a chunk that has only its master entry. The values in `words` are not read.
@@ -81,8 +81,8 @@ final class StreamChunk {
     }
 
     /// Size of a stream entry that has the same fields as the master entry.
-    static long sameBytes(long ms, long seq, IntFunction<Slice> words, int from, int pairs) {
-        long bytes = (long) Listpack.entryBytes(SAME_FIELDS) + Listpack.entryBytes(ms) + Listpack.entryBytes(seq);
+    static long sameFieldsEntryBytes(long ms, long seq, IntFunction<Slice> words, int from, int pairs) {
+        long bytes = (long) Listpack.entryBytes(FLAG_SAME_FIELDS) + Listpack.entryBytes(ms) + Listpack.entryBytes(seq);
         for (int i = 0; i < pairs; i++) {
             bytes += Listpack.entryBytes(words.apply(from + 2 * i + 1));
         }
@@ -90,7 +90,7 @@ final class StreamChunk {
     }
 
     /// Size of a stream entry whose fields differ from those of the master entry.
-    static long ownBytes(long ms, long seq, IntFunction<Slice> words, int from, int pairs) {
+    static long ownFieldsEntryBytes(long ms, long seq, IntFunction<Slice> words, int from, int pairs) {
         long bytes = (long) Listpack.entryBytes(0) + Listpack.entryBytes(ms) + Listpack.entryBytes(seq);
         bytes += Listpack.entryBytes(pairs);
         for (int i = 0; i < 2 * pairs; i++) {
@@ -102,7 +102,7 @@ final class StreamChunk {
     /// Writes a chunk with one entry. The chunk's id is that of the entry.
     static void create(long chunk, IntFunction<Slice> words, int from, int pairs) {
         writeMasterEntry(chunk, 1, words, from, pairs);
-        appendSame(chunk, 0, 0, words, from, pairs);
+        appendWithSameFields(chunk, 0, 0, words, from, pairs);
     }
 
     /// Writes a chunk that has only its master entry. The values in `words` are not read.
@@ -112,18 +112,18 @@ final class StreamChunk {
 
     private static void writeMasterEntry(long chunk, long live, IntFunction<Slice> words, int from, int pairs) {
         Listpack.create(chunk);
-        add(chunk, live);
-        add(chunk, 0);
-        add(chunk, pairs);
+        appendElement(chunk, live);
+        appendElement(chunk, 0);
+        appendElement(chunk, pairs);
         for (int i = 0; i < pairs; i++) {
-            add(chunk, words.apply(from + 2 * i));
+            appendElement(chunk, words.apply(from + 2 * i));
         }
-        add(chunk, 0);
+        appendElement(chunk, 0);
     }
 
     /// Whether the field names in `words` are those of the master entry, in the same order.
     static boolean hasSameFields(long chunk, IntFunction<Slice> words, int from, int pairs) {
-        return hasNames(names(chunk), 1, words, from, pairs);
+        return hasNames(nameCountAddress(chunk), 1, words, from, pairs);
     }
 
     /// Whether at least `count` entries at the end of the chunk store the field names in `words` themselves. Deleted
@@ -131,7 +131,7 @@ final class StreamChunk {
     ///
     /// @param gapMax the search ends if the average gap between these entries exceeds this many listpack entries
     static boolean repeatsNames(long chunk, long count, long gapMax, IntFunction<Slice> words, int from, int pairs) {
-        if (count > live(chunk)) {
+        if (count > liveCount(chunk)) {
             return false;
         }
         long found = 0;
@@ -142,8 +142,9 @@ final class StreamChunk {
             if (walked > (found + 1) * gapMax) {
                 return false;
             }
-            long entry = startOf(chunk, end);
-            if (Listpack.number(entry) == 0 && hasNames(skip(entry, HEAD_NUMBERS), 2, words, from, pairs)) {
+            long entry = entryEndingWith(chunk, end);
+            if (Listpack.number(entry) == 0
+                    && hasNames(skipElements(entry, HEAD_NUMBER_COUNT), 2, words, from, pairs)) {
                 found++;
             }
             end = Listpack.previous(chunk, entry);
@@ -151,14 +152,14 @@ final class StreamChunk {
         return found == count;
     }
 
-    /// @param count the listpack entry with the number of the names that follow it
+    /// @param nameCountAddress the listpack entry with the number of the names that follow it
     /// @param stride the number of listpack entries from one name to the next
-    private static boolean hasNames(long count, int stride, IntFunction<Slice> words, int from, int pairs) {
-        if (Listpack.number(count) != pairs) {
+    private static boolean hasNames(long nameCountAddress, int stride, IntFunction<Slice> words, int from, int pairs) {
+        if (Listpack.number(nameCountAddress) != pairs) {
             return false;
         }
-        long at = skip(count, 1);
-        for (int i = 0; i < pairs; i++, at = skip(at, stride)) {
+        long at = skipElements(nameCountAddress, 1);
+        for (int i = 0; i < pairs; i++, at = skipElements(at, stride)) {
             if (!Listpack.equals(at, words.apply(from + 2 * i))) {
                 return false;
             }
@@ -166,30 +167,30 @@ final class StreamChunk {
         return true;
     }
 
-    static void appendSame(long chunk, long ms, long seq, IntFunction<Slice> words, int from, int pairs) {
-        add(chunk, SAME_FIELDS);
-        add(chunk, ms);
-        add(chunk, seq);
+    static void appendWithSameFields(long chunk, long ms, long seq, IntFunction<Slice> words, int from, int pairs) {
+        appendElement(chunk, FLAG_SAME_FIELDS);
+        appendElement(chunk, ms);
+        appendElement(chunk, seq);
         for (int i = 0; i < pairs; i++) {
-            add(chunk, words.apply(from + 2 * i + 1));
+            appendElement(chunk, words.apply(from + 2 * i + 1));
         }
-        add(chunk, pairs + 3L);
+        appendElement(chunk, pairs + 3L);
     }
 
-    static void appendOwn(long chunk, long ms, long seq, IntFunction<Slice> words, int from, int pairs) {
-        add(chunk, 0);
-        add(chunk, ms);
-        add(chunk, seq);
-        add(chunk, pairs);
+    static void appendWithOwnFields(long chunk, long ms, long seq, IntFunction<Slice> words, int from, int pairs) {
+        appendElement(chunk, 0);
+        appendElement(chunk, ms);
+        appendElement(chunk, seq);
+        appendElement(chunk, pairs);
         for (int i = 0; i < 2 * pairs; i++) {
-            add(chunk, words.apply(from + i));
+            appendElement(chunk, words.apply(from + i));
         }
-        add(chunk, 2L * pairs + 4);
+        appendElement(chunk, 2L * pairs + 4);
     }
 
     /// How many deleted entries the chunk keeps when it is rebuilt.
-    static long placeholders(long chunk) {
-        return Math.min(deleted(chunk), PLACEHOLDERS_MAX);
+    static long placeholderCount(long chunk) {
+        return Math.min(deletedCount(chunk), PLACEHOLDERS_MAX);
     }
 
     static long placeholderBytes(long ms, long seq) {
@@ -198,30 +199,30 @@ final class StreamChunk {
     }
 
     static void appendPlaceholder(long chunk, long ms, long seq) {
-        add(chunk, DELETED);
-        add(chunk, ms);
-        add(chunk, seq);
+        appendElement(chunk, FLAG_DELETED);
+        appendElement(chunk, ms);
+        appendElement(chunk, seq);
         for (int number : PLACEHOLDER_FIELDS) {
-            add(chunk, number);
+            appendElement(chunk, number);
         }
     }
 
-    private static void add(long chunk, long number) {
+    private static void appendElement(long chunk, long number) {
         Listpack.insert(chunk, Listpack.end(chunk), number);
     }
 
-    private static void add(long chunk, Slice text) {
+    private static void appendElement(long chunk, Slice text) {
         Listpack.insert(chunk, Listpack.end(chunk), text);
     }
 
     /// The size of the chunk's block. Marking entries as deleted does not change it, and so needs no memory.
     static int blockBytes(long chunk) {
-        return blockBytes(chunk, live(chunk) + deleted(chunk));
+        return blockBytes(chunk, liveCount(chunk) + deletedCount(chunk));
     }
 
     /// The size of the chunk, with enough room for each of its two counts to reach `entries`.
     static int blockBytes(long chunk, long entries) {
-        int countBytes = (int) (names(chunk) - Listpack.first(chunk));
+        int countBytes = (int) (nameCountAddress(chunk) - Listpack.first(chunk));
         return Listpack.bytes(chunk) - countBytes + 2 * Listpack.entryBytes(entries);
     }
 
@@ -242,42 +243,42 @@ final class StreamChunk {
     /// Marks a stream entry as deleted.
     ///
     /// @param entry the listpack entry that holds the stream entry's flags
-    static void delete(long chunk, long entry) {
-        Listpack.replace(chunk, entry, Listpack.number(entry) | DELETED);
+    static void markDeleted(long chunk, long entry) {
+        Listpack.replace(chunk, entry, Listpack.number(entry) | FLAG_DELETED);
     }
 
     /// The size of the names in the master entry.
     static long sharedNamesBytes(long chunk) {
-        return firstEntry(chunk) - names(chunk);
+        return firstEntry(chunk) - nameCountAddress(chunk);
     }
 
     /// About how much a rebuild saves: the deleted entries, and the shared names if no other entry uses them.
     static long unusedBytes(long chunk) {
-        long names = Listpack.number(names(chunk));
-        long bytes = -placeholders(chunk) * placeholderBytes(0, 0);
+        long names = Listpack.number(nameCountAddress(chunk));
+        long bytes = -placeholderCount(chunk) * placeholderBytes(0, 0);
         boolean usesNames = false;
-        for (long entry = firstEntry(chunk), next; Listpack.orNone(entry) != 0; entry = next) {
-            next = skip(entry, elements(entry, names));
+        for (long entry = firstEntry(chunk), next; Listpack.entryOrZero(entry) != 0; entry = next) {
+            next = skipElements(entry, elementCount(entry, names));
             long flags = Listpack.number(entry);
-            usesNames |= flags == SAME_FIELDS;
-            bytes += (flags & DELETED) == 0 ? 0 : next - entry;
+            usesNames |= flags == FLAG_SAME_FIELDS;
+            bytes += (flags & FLAG_DELETED) == 0 ? 0 : next - entry;
         }
         return usesNames ? bytes : bytes + sharedNamesBytes(chunk);
     }
 
     private static long firstEntry(long chunk) {
-        return skip(names(chunk), Listpack.number(names(chunk)) + 2);
+        return skipElements(nameCountAddress(chunk), Listpack.number(nameCountAddress(chunk)) + 2);
     }
 
     /// The number of listpack entries in a stream entry.
     ///
-    /// @param names the number of names in the master entry
-    private static int elements(long entry, long names) {
-        boolean isSame = (Listpack.number(entry) & SAME_FIELDS) != 0;
-        return (int) (isSame ? names + 4 : 2 * Listpack.number(skip(entry, HEAD_NUMBERS)) + 5);
+    /// @param sharedNameCount the number of names in the master entry
+    private static int elementCount(long entry, long sharedNameCount) {
+        boolean isSame = (Listpack.number(entry) & FLAG_SAME_FIELDS) != 0;
+        return (int) (isSame ? sharedNameCount + 4 : 2 * Listpack.number(skipElements(entry, HEAD_NUMBER_COUNT)) + 5);
     }
 
-    private static long skip(long from, long elements) {
+    private static long skipElements(long from, long elements) {
         long at = from;
         for (long i = 0; i < elements; i++) {
             at += Listpack.bytesOf(at);

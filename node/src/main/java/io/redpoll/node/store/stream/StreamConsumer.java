@@ -14,20 +14,20 @@ import io.redpoll.platform.bytes.Slice;
 /// ```
 public final class StreamConsumer {
     static final int FIELD_BYTES = 24;
-    static final int PENDING = 24;
+    static final int PENDING_ROOT_OFFSET = 24;
 
-    private static final int SEEN = 8;
-    private static final int ACTIVE = 16;
+    private static final int SEEN_MS_OFFSET = 8;
+    private static final int ACTIVE_MS_OFFSET = 16;
 
     private final Slice name = new Slice();
-    private final PendingEntries pending = new PendingEntries();
+    private final PendingEntries pendingEntries = new PendingEntries();
     private long block;
 
     static long create(SlabCache cache, Slice name, long seenMs) {
         long block = NamedBlocks.create(cache, FIELD_BYTES, name);
-        Memory.putLong(block + SEEN, seenMs);
-        Memory.putLong(block + ACTIVE, -1);
-        Memory.putLong(block + PENDING, 0);
+        Memory.putLong(block + SEEN_MS_OFFSET, seenMs);
+        Memory.putLong(block + ACTIVE_MS_OFFSET, -1);
+        Memory.putLong(block + PENDING_ROOT_OFFSET, 0);
         return block;
     }
 
@@ -45,20 +45,20 @@ public final class StreamConsumer {
     }
 
     public long seenMs() {
-        return Memory.getLong(block + SEEN);
+        return Memory.getLong(block + SEEN_MS_OFFSET);
     }
 
     /// When an entry last became pending for it; −1 if none ever did.
     public long activeMs() {
-        return Memory.getLong(block + ACTIVE);
+        return Memory.getLong(block + ACTIVE_MS_OFFSET);
     }
 
-    public void seen(long nowMs) {
-        Memory.putLong(block + SEEN, nowMs);
+    public void setSeenMs(long nowMs) {
+        Memory.putLong(block + SEEN_MS_OFFSET, nowMs);
     }
 
-    public void active(long nowMs) {
-        Memory.putLong(block + ACTIVE, nowMs);
+    public void setActiveMs(long nowMs) {
+        Memory.putLong(block + ACTIVE_MS_OFFSET, nowMs);
     }
 
     public long pendingCount() {
@@ -66,11 +66,11 @@ public final class StreamConsumer {
     }
 
     /// An iterator over the consumer's pending entries. All calls return the same object.
-    public PendingEntries pending() {
-        return pending.openAll(pendingRoot());
+    public PendingEntries pendingEntries() {
+        return pendingEntries.openAll(pendingRoot());
     }
 
     long pendingRoot() {
-        return Memory.getLong(block + PENDING);
+        return Memory.getLong(block + PENDING_ROOT_OFFSET);
     }
 }

@@ -13,7 +13,7 @@ public final class StreamContent {
     /// Receives chunks, one after another; the slice is valid during the call only.
     @FunctionalInterface
     public interface ChunkVisitor {
-        void visit(long ms, long seq, Slice packed);
+        void visit(long ms, long seq, Slice listpack);
     }
 
     private final StreamEntries entries = new StreamEntries();
@@ -32,27 +32,27 @@ public final class StreamContent {
     }
 
     /// The last id that was assigned.
-    public StreamId last() {
-        return StreamRoot.id(root, StreamRoot.LAST);
+    public StreamId lastId() {
+        return StreamRoot.id(root, StreamRoot.LAST_ID_OFFSET);
     }
 
     /// The id of the first entry; 0-0 if there is none.
-    public StreamId first() {
-        return StreamRoot.id(root, StreamRoot.FIRST);
+    public StreamId firstId() {
+        return StreamRoot.id(root, StreamRoot.FIRST_ID_OFFSET);
     }
 
     /// The greatest id that was deleted.
-    public StreamId deleted() {
-        return StreamRoot.id(root, StreamRoot.DELETED);
+    public StreamId maxDeletedId() {
+        return StreamRoot.id(root, StreamRoot.MAX_DELETED_ID_OFFSET);
     }
 
     /// Number of entries that were ever added.
-    public long added() {
-        return StreamRoot.added(root);
+    public long entriesAdded() {
+        return StreamRoot.entriesAdded(root);
     }
 
     /// Number of chunks that contain the entries.
-    public long chunks() {
+    public long chunkCount() {
         return StreamRoot.hasTree(root) ? CountedTree.count(StreamRoot.chunks(root)) : StreamRoot.chunks(root);
     }
 
@@ -67,9 +67,9 @@ public final class StreamContent {
                     StreamRoot.chunkMs(root), StreamRoot.chunkSeq(root), packed.point(chunk, Listpack.bytes(chunk)));
         } else {
             var cursor = new TreeCursor();
-            for (boolean hasEntry = cursor.first(chunks); hasEntry; hasEntry = cursor.next()) {
+            for (boolean hasEntry = cursor.seekFirst(chunks); hasEntry; hasEntry = cursor.next()) {
                 packed.point(cursor.item(), Listpack.bytes(cursor.item()));
-                visitor.visit(cursor.first(), cursor.second(), packed);
+                visitor.visit(cursor.keyHigh(), cursor.keyLow(), packed);
             }
         }
     }
@@ -79,71 +79,74 @@ public final class StreamContent {
         return entries.openAll(root);
     }
 
-    public int groups() {
-        return AddressList.count(StreamRoot.groups(root));
+    public int groupCount() {
+        return AddressList.count(StreamRoot.groupList(root));
     }
 
     /// The group at an index, in the order of the names.
     public StreamGroup group(int index) {
-        return group.point(AddressList.at(StreamRoot.groups(root), index));
+        return group.point(AddressList.at(StreamRoot.groupList(root), index));
     }
 
     /// The group of that name; null if there is none.
-    public @Nullable StreamGroup group(Slice name) {
-        long found = NamedBlocks.find(StreamRoot.groups(root), name);
+    public @Nullable StreamGroup findGroup(Slice name) {
+        long found = NamedBlocks.find(StreamRoot.groupList(root), name);
         return found == 0 ? null : group.point(found);
     }
 
     /// The ids of idempotent producers; null if the stream never had any.
     public @Nullable StreamProducers producers() {
-        long block = StreamRoot.producers(root);
+        long block = StreamRoot.producersBlock(root);
         return block == 0 ? null : producers.point(block);
     }
 
-    /// How many entries a group has not read yet; [StreamGroup#UNKNOWN] if that cannot be computed.
+    /// How many entries a group has not read yet; [StreamGroup#ENTRIES_READ_UNKNOWN] if that cannot be computed.
     public long lag(StreamGroup consumerGroup) {
-        if (added() == 0) {
+        if (entriesAdded() == 0) {
             return 0;
         }
-        if (consumerGroup.read() != StreamGroup.UNKNOWN && !hasDeletedFrom(consumerGroup.last())) {
-            return added() - consumerGroup.read();
+        if (consumerGroup.entriesRead() != StreamGroup.ENTRIES_READ_UNKNOWN
+                && !mayHaveDeletedFrom(consumerGroup.lastDeliveredId())) {
+            return entriesAdded() - consumerGroup.entriesRead();
         }
-        long read = readUpTo(consumerGroup.last());
-        return read == StreamGroup.UNKNOWN ? read : added() - read;
+        long read = entriesAddedUpTo(consumerGroup.lastDeliveredId());
+        return read == StreamGroup.ENTRIES_READ_UNKNOWN ? read : entriesAdded() - read;
     }
 
     /// Whether an entry with this id or a greater one may have been deleted.
-    boolean hasDeletedFrom(StreamId id) {
-        return length() > 0 && !deleted().equals(StreamId.MIN) && !deleted().isBefore(id);
+    boolean mayHaveDeletedFrom(StreamId id) {
+        return length() > 0
+                && !maxDeletedId().equals(StreamId.MIN)
+                && !maxDeletedId().isBefore(id);
     }
 
-    /// How many entries were added up to and including an id; [StreamGroup#UNKNOWN] if that cannot be computed. It can
-    /// be computed only at the ends of the stream, and only if no later entry was deleted. As in Redis (t_stream.c,
-    /// streamEstimateDistanceFromFirstEverEntry).
-    public long readUpTo(StreamId id) {
-        if (added() == 0) {
+    /// How many entries were added up to and including an id; [StreamGroup#ENTRIES_READ_UNKNOWN] if that cannot be
+    /// computed. It can be computed only at the ends of the stream, and only if no later entry was deleted. As in
+    /// Redis (t_stream.c, streamEstimateDistanceFromFirstEverEntry).
+    public long entriesAddedUpTo(StreamId id) {
+        if (entriesAdded() == 0) {
             return 0;
         }
-        if (length() == 0 && !id.isAfter(last())) {
-            return added();
+        if (length() == 0 && !id.isAfter(lastId())) {
+            return entriesAdded();
         }
-        if (!id.equals(StreamId.MIN) && id.isBefore(deleted())) {
-            return StreamGroup.UNKNOWN;
+        if (!id.equals(StreamId.MIN) && id.isBefore(maxDeletedId())) {
+            return StreamGroup.ENTRIES_READ_UNKNOWN;
         }
-        if (id.equals(last())) {
-            return added();
+        if (id.equals(lastId())) {
+            return entriesAdded();
         }
-        if (id.isAfter(last())) {
-            return StreamGroup.UNKNOWN;
+        if (id.isAfter(lastId())) {
+            return StreamGroup.ENTRIES_READ_UNKNOWN;
         }
-        if (deleted().equals(StreamId.MIN) || deleted().isBefore(first())) {
-            if (id.isBefore(first())) {
-                return added() - length();
+        if (maxDeletedId().equals(StreamId.MIN) || maxDeletedId().isBefore(firstId())) {
+            if (id.isBefore(firstId())) {
+                return entriesAdded() - length();
             }
-            if (id.equals(first())) {
-                return added() - length() + 1;
+            if (id.equals(firstId())) {
+                return entriesAdded() - length() + 1;
             }
         }
-        return StreamGroup.UNKNOWN;
+        return StreamGroup.ENTRIES_READ_UNKNOWN;
     }
 }

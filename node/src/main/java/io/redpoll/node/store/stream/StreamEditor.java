@@ -32,7 +32,7 @@ public abstract class StreamEditor {
 
     /// The maximum count of numbers that are stored for an entry besides its names and values: its flags and counters,
     /// plus the chunk's if it is the first entry.
-    private static final int ENTRY_NUMBERS = 12;
+    private static final int NUMBERS_PER_ENTRY_MAX = 12;
 
     /// A replay ends a chunk early only if the copies of an entry's names have about this size, so that chunks stay
     /// worth their overhead.
@@ -47,7 +47,7 @@ public abstract class StreamEditor {
     private final TreeCursor cursor = new TreeCursor();
     private final StreamContent content = new StreamContent();
     private final StreamEntries entries = new StreamEntries();
-    private final StreamEntries changedEntries = new StreamEntries();
+    private final StreamEntries scratchEntries = new StreamEntries();
     private final StreamGroups groups;
     private final ProducerIds producerIds;
     private final StreamIdText idText = new StreamIdText();
@@ -120,47 +120,47 @@ public abstract class StreamEditor {
     }
 
     /// The id of the last entry; 0-0 if there is none.
-    public StreamId lastEntry() {
-        return changedEntries
+    public StreamId lastEntryId() {
+        return scratchEntries
                         .openBackward(tree, root(), StreamId.MAX, StreamId.MIN)
                         .next()
-                ? changedEntries.id()
+                ? scratchEntries.id()
                 : StreamId.MIN;
     }
 
     /// An id as text, valid until the next call.
-    public Slice text(StreamId id) {
+    public Slice idText(StreamId id) {
         return idText.of(id.ms(), id.seq());
     }
 
     /// Whether there is an entry with that id.
-    public boolean has(StreamId id) {
-        return changedEntries.open(tree, root(), id, id).next();
+    public boolean hasEntry(StreamId id) {
+        return scratchEntries.open(tree, root(), id, id).next();
     }
 
-    /// Like [#has(StreamId)], which must have been called first; no entry may have been searched or changed since.
-    /// Faster for ascending ids.
-    public boolean hasAlso(StreamId id) {
-        return changedEntries.seek(tree, root(), id);
+    /// Like [#hasEntry(StreamId)], which must have been called first; no entry may have been searched or changed
+    /// since. Faster for ascending ids.
+    public boolean hasEntryAfterLookup(StreamId id) {
+        return scratchEntries.seek(tree, root(), id);
     }
 
     /// The most work, in units of 100 ns, that wide entries add to the search for an id. A search walks over all
     /// their fields. The stream must exist.
     public long lookupSteps() {
-        return StreamRoot.widest(root()) / FIELDS_SKIPPED_PER_STEP;
+        return StreamRoot.widestEntryFields(root()) / FIELDS_SKIPPED_PER_STEP;
     }
 
     /// Like [#lookupSteps()], for finding an entry and writing it to a reply.
     public long replySteps() {
-        return (long) StreamRoot.widest(root()) / FIELDS_WRITTEN_PER_STEP
-                + StreamRoot.largest(root()) / BYTES_WRITTEN_PER_STEP;
+        return (long) StreamRoot.widestEntryFields(root()) / FIELDS_WRITTEN_PER_STEP
+                + StreamRoot.largestEntryBytes(root()) / BYTES_WRITTEN_PER_STEP;
     }
 
     /// Whether an entry with these names and values is small enough for a chunk.
     ///
     /// @param words as for [#append]
     public static boolean isStorable(IntFunction<Slice> words, int from, int pairs) {
-        return entryBytes(textBytes(words, from, pairs), pairs) <= ENTRY_BYTES_MAX;
+        return entryBytesMax(textBytes(words, from, pairs), pairs) <= ENTRY_BYTES_MAX;
     }
 
     private static long textBytes(IntFunction<Slice> words, int from, int pairs) {
@@ -172,8 +172,8 @@ public abstract class StreamEditor {
     }
 
     /// An upper limit for the size of an entry.
-    private static long entryBytes(long textBytes, int pairs) {
-        return textBytes + Listpack.ENTRY_OVERHEAD_MAX * (2L * pairs + ENTRY_NUMBERS);
+    private static long entryBytesMax(long textBytes, int pairs) {
+        return textBytes + Listpack.ENTRY_OVERHEAD_MAX * (2L * pairs + NUMBERS_PER_ENTRY_MAX);
     }
 
     /// Adds an entry at the end of the current stream, which must exist. The stream's last id must be smaller than
@@ -182,62 +182,62 @@ public abstract class StreamEditor {
     /// @param words returns the field names and values in alternation, starting at index `from`
     public void append(StreamId id, IntFunction<Slice> words, int from, int pairs) {
         long textBytes = textBytes(words, from, pairs);
-        if (!goToLastChunk() || isFull(textBytes, pairs) || (isReplaying() && needsOwnChunk(words, from, pairs))) {
+        if (!goToLastChunk() || isChunkFull(textBytes, pairs) || (isReplaying() && needsOwnChunk(words, from, pairs))) {
             addChunk(id, words, from, pairs);
         } else {
             appendToChunk(id, words, from, pairs);
         }
-        countEntry(id, textBytes, pairs);
+        recordAddedEntry(id, textBytes, pairs);
     }
 
     /// Like [#append], for an entry from a file. The stream keeps the chunks of that file, whatever limits are
     /// configured. With other chunks, long field names that the entries share could be stored many times as often.
     ///
-    /// @param shared null unless the entry is the first of its chunk
-    public void load(StreamId id, IntFunction<Slice> words, int pairs, @Nullable SharedNames shared) {
+    /// @param sharedNames null unless the entry is the first of its chunk
+    public void loadEntry(StreamId id, IntFunction<Slice> words, int pairs, @Nullable SharedNames sharedNames) {
         long textBytes = textBytes(words, 0, pairs);
-        if (shared != null) {
-            long bytes = StreamChunk.emptyBytes(shared.words(), 0, shared.count());
-            if (!fits(bytes, StreamChunk.MASTER_NUMBERS + (long) shared.count(), textBytes, pairs)) {
+        if (sharedNames != null) {
+            long bytes = StreamChunk.emptyBytes(sharedNames.words(), 0, sharedNames.count());
+            if (!fitsInChunk(bytes, StreamChunk.MASTER_NUMBER_COUNT + (long) sharedNames.count(), textBytes, pairs)) {
                 addChunk(id, words, 0, pairs);
-                countEntry(id, textBytes, pairs);
+                recordAddedEntry(id, textBytes, pairs);
                 return;
             }
-            StreamChunk.createEmpty(allocateChunk(id, bytes), shared.words(), 0, shared.count());
-            StreamRoot.trackEntrySize(root(), shared.count(), 0);
+            StreamChunk.createEmpty(allocateChunk(id, bytes), sharedNames.words(), 0, sharedNames.count());
+            StreamRoot.trackEntrySize(root(), sharedNames.count(), 0);
         }
-        if (goToLastChunk() && fits(textBytes, pairs)) {
+        if (goToLastChunk() && fitsInChunk(textBytes, pairs)) {
             appendToChunk(id, words, 0, pairs);
         } else {
             addChunk(id, words, 0, pairs);
         }
-        countEntry(id, textBytes, pairs);
+        recordAddedEntry(id, textBytes, pairs);
     }
 
-    private void countEntry(StreamId id, long textBytes, int pairs) {
+    private void recordAddedEntry(StreamId id, long textBytes, int pairs) {
         countChange();
         long root = root();
         if (StreamRoot.length(root) == 0) {
-            StreamRoot.setId(root, StreamRoot.FIRST, id.ms(), id.seq());
+            StreamRoot.setId(root, StreamRoot.FIRST_ID_OFFSET, id.ms(), id.seq());
         }
         StreamRoot.setLength(root, StreamRoot.length(root) + 1);
         StreamRoot.trackEntrySize(root, pairs, textBytes);
-        StreamRoot.setAdded(root, incremented(StreamRoot.added(root)));
-        StreamRoot.setId(root, StreamRoot.LAST, id.ms(), id.seq());
+        StreamRoot.setEntriesAdded(root, incrementSaturating(StreamRoot.entriesAdded(root)));
+        StreamRoot.setId(root, StreamRoot.LAST_ID_OFFSET, id.ms(), id.seq());
     }
 
     /// Adds one to a counter that a client may have set to its maximum. XSETID cannot replay a negative one.
-    static long incremented(long counter) {
+    static long incrementSaturating(long counter) {
         return counter == Long.MAX_VALUE ? counter : counter + 1;
     }
 
-    private boolean isFull(long textBytes, int pairs) {
+    private boolean isChunkFull(long textBytes, int pairs) {
         EncodingConfig limits = limits();
         long bytesMax = limits.streamNodeBytesMax();
         long entriesMax = limits.streamNodeEntriesMax();
         return (bytesMax > 0 && Listpack.bytes(chunk) + Math.max(textBytes, pairs) >= bytesMax)
-                || !fits(textBytes, pairs)
-                || (entriesMax > 0 && StreamChunk.live(chunk) + StreamChunk.deleted(chunk) >= entriesMax);
+                || !fitsInChunk(textBytes, pairs)
+                || (entriesMax > 0 && StreamChunk.liveCount(chunk) + StreamChunk.deletedCount(chunk) >= entriesMax);
     }
 
     /// Whether an entry consists mostly of names that the chunk does not share, and a new chunk for them is worth it.
@@ -252,8 +252,8 @@ public abstract class StreamEditor {
         if (StreamChunk.hasSameFields(chunk, words, from, pairs)) {
             return false;
         }
-        long ownBytes = StreamChunk.ownBytes(0, 0, words, from, pairs);
-        long namesBytes = ownBytes - StreamChunk.sameBytes(0, 0, words, from, pairs);
+        long ownBytes = StreamChunk.ownFieldsEntryBytes(0, 0, words, from, pairs);
+        long namesBytes = ownBytes - StreamChunk.sameFieldsEntryBytes(0, 0, words, from, pairs);
         if (2 * namesBytes <= ownBytes) {
             return false;
         }
@@ -263,18 +263,18 @@ public abstract class StreamEditor {
                 && Listpack.bytes(chunk) + namesBytes >= 3 * StreamChunk.sharedNamesBytes(chunk);
     }
 
-    private boolean fits(long textBytes, int pairs) {
-        return fits(Listpack.bytes(chunk), Listpack.count(chunk), textBytes, pairs);
+    private boolean fitsInChunk(long textBytes, int pairs) {
+        return fitsInChunk(Listpack.bytes(chunk), Listpack.count(chunk), textBytes, pairs);
     }
 
     /// Whether an entry fits into a chunk of this size.
-    private static boolean fits(long chunkBytes, long chunkElements, long textBytes, int pairs) {
-        return chunkBytes + entryBytes(textBytes, pairs) <= CHUNK_BYTES_MAX
-                && chunkElements + 2L * pairs + ENTRY_NUMBERS <= CHUNK_ELEMENTS_MAX;
+    private static boolean fitsInChunk(long chunkBytes, long chunkElements, long textBytes, int pairs) {
+        return chunkBytes + entryBytesMax(textBytes, pairs) <= CHUNK_BYTES_MAX
+                && chunkElements + 2L * pairs + NUMBERS_PER_ENTRY_MAX <= CHUNK_ELEMENTS_MAX;
     }
 
     private void addChunk(StreamId id, IntFunction<Slice> words, int from, int pairs) {
-        chunk = allocateChunk(id, StreamChunk.bytes(words, from, pairs));
+        chunk = allocateChunk(id, StreamChunk.newChunkBytes(words, from, pairs));
         chunkMs = id.ms();
         chunkSeq = id.seq();
         StreamChunk.create(chunk, words, from, pairs);
@@ -289,7 +289,7 @@ public abstract class StreamEditor {
             return StreamRoot.inlineChunk(root());
         }
         if (StreamRoot.chunks(root()) == StreamRoot.INLINE_CHUNK) {
-            moveChunkOut();
+            moveInlineChunkToTree();
         }
         long added = cache.allocate(bytes);
         StreamRoot.setChunks(root(), tree.insert(StreamRoot.chunks(root()), id.ms(), id.seq(), added));
@@ -297,7 +297,7 @@ public abstract class StreamEditor {
     }
 
     /// Moves the chunk in the key's record to a block of its own.
-    private void moveChunkOut() {
+    private void moveInlineChunkToTree() {
         long inline = StreamRoot.inlineChunk(root());
         long block = StreamMemory.copyBlock(cache, inline, StreamChunk.blockBytes(inline));
         StreamRoot.setChunks(root(), tree.insert(0, StreamRoot.chunkMs(root()), StreamRoot.chunkSeq(root()), block));
@@ -308,34 +308,38 @@ public abstract class StreamEditor {
         long ms = id.ms() - chunkMs;
         long seq = id.seq() - chunkSeq;
         boolean isSame = StreamChunk.hasSameFields(chunk, words, from, pairs);
-        long live = StreamChunk.live(chunk) + 1;
-        long deleted = StreamChunk.deleted(chunk);
+        long live = StreamChunk.liveCount(chunk) + 1;
+        long deleted = StreamChunk.deletedCount(chunk);
         long entryBytes = isSame
-                ? StreamChunk.sameBytes(ms, seq, words, from, pairs)
-                : StreamChunk.ownBytes(ms, seq, words, from, pairs);
+                ? StreamChunk.sameFieldsEntryBytes(ms, seq, words, from, pairs)
+                : StreamChunk.ownFieldsEntryBytes(ms, seq, words, from, pairs);
         resizeChunk(StreamChunk.blockBytes(chunk, live + deleted) + entryBytes);
         StreamChunk.setCounts(chunk, live, deleted);
         if (isSame) {
-            StreamChunk.appendSame(chunk, ms, seq, words, from, pairs);
+            StreamChunk.appendWithSameFields(chunk, ms, seq, words, from, pairs);
         } else {
-            StreamChunk.appendOwn(chunk, ms, seq, words, from, pairs);
+            StreamChunk.appendWithOwnFields(chunk, ms, seq, words, from, pairs);
         }
     }
 
     /// Goes to the last chunk; returns whether there is one.
     private boolean goToLastChunk() {
-        return StreamRoot.hasTree(root()) ? goTo(tree.last(StreamRoot.chunks(root()), cursor)) : goToInlineChunk();
+        return StreamRoot.hasTree(root())
+                ? goToChunkAtCursor(tree.seekLast(StreamRoot.chunks(root()), cursor))
+                : goToInlineChunk();
     }
 
     private boolean goToFirstChunk() {
-        return StreamRoot.hasTree(root()) ? goTo(cursor.first(StreamRoot.chunks(root()))) : goToInlineChunk();
+        return StreamRoot.hasTree(root())
+                ? goToChunkAtCursor(cursor.seekFirst(StreamRoot.chunks(root())))
+                : goToInlineChunk();
     }
 
-    private boolean goTo(boolean found) {
+    private boolean goToChunkAtCursor(boolean found) {
         if (found) {
             chunk = cursor.item();
-            chunkMs = cursor.first();
-            chunkSeq = cursor.second();
+            chunkMs = cursor.keyHigh();
+            chunkSeq = cursor.keyLow();
         }
         return found;
     }
@@ -357,7 +361,7 @@ public abstract class StreamEditor {
             chunk = StreamRoot.inlineChunk(root());
             return;
         }
-        long resized = StreamMemory.resize(cache, chunk, StreamChunk.blockBytes(chunk), bytes);
+        long resized = StreamMemory.resizeBlock(cache, chunk, StreamChunk.blockBytes(chunk), bytes);
         if (resized != chunk) {
             tree.replaceItem(StreamRoot.chunks(root()), chunkMs, chunkSeq, chunk, resized);
             chunk = resized;
@@ -365,14 +369,14 @@ public abstract class StreamEditor {
     }
 
     /// Called after entries of the chunk were marked as deleted: removes the chunk if all of its entries are.
-    private void deletedInChunk(long count) {
+    private void onEntriesMarkedDeleted(long count) {
         StreamRoot.setLength(root(), StreamRoot.length(root()) - count);
-        long live = StreamChunk.live(chunk) - count;
+        long live = StreamChunk.liveCount(chunk) - count;
         if (live == 0) {
             removeChunk();
             return;
         }
-        StreamChunk.setCounts(chunk, live, StreamChunk.deleted(chunk) + count);
+        StreamChunk.setCounts(chunk, live, StreamChunk.deletedCount(chunk) + count);
         if (isReplaying() && 4 * StreamChunk.unusedBytes(chunk) >= Listpack.bytes(chunk)) {
             rebuildChunk();
         }
@@ -387,26 +391,26 @@ public abstract class StreamEditor {
     private void rebuildChunk() {
         long bytes = StreamChunk.blockBytes(chunk);
         long copy = StreamMemory.copyBlock(cache, chunk, bytes);
-        var remaining = changedEntries.openChunk(copy, chunkMs, chunkSeq);
-        IntFunction<Slice> words = remaining::word;
+        var remaining = scratchEntries.openChunk(copy, chunkMs, chunkSeq);
+        IntFunction<Slice> words = remaining::nameOrValueAt;
         var last = lastIdOfChunk();
         removeChunk();
         for (boolean isFirst = true; remaining.next(); isFirst = false) {
-            int pairs = remaining.fields();
-            if (isFirst || !fits(textBytes(words, 0, pairs), pairs) || needsOwnChunk(words, 0, pairs)) {
+            int pairs = remaining.fieldCount();
+            if (isFirst || !fitsInChunk(textBytes(words, 0, pairs), pairs) || needsOwnChunk(words, 0, pairs)) {
                 addChunk(remaining.id(), words, 0, pairs);
             } else {
                 appendToChunk(remaining.id(), words, 0, pairs);
             }
         }
-        appendPlaceholders(StreamChunk.placeholders(copy), last);
+        appendPlaceholders(StreamChunk.placeholderCount(copy), last);
         cache.free(copy, bytes);
     }
 
     private void appendPlaceholders(long count, StreamId id) {
         long ms = id.ms() - chunkMs;
         long seq = id.seq() - chunkSeq;
-        long live = StreamChunk.live(chunk);
+        long live = StreamChunk.liveCount(chunk);
         resizeChunk(StreamChunk.blockBytes(chunk, live + count) + count * StreamChunk.placeholderBytes(ms, seq));
         StreamChunk.setCounts(chunk, live, count);
         for (int i = 0; i < count; i++) {
@@ -427,28 +431,31 @@ public abstract class StreamEditor {
 
     /// Deletes an entry of the current stream, which must exist; returns whether there was such an entry.
     public boolean delete(StreamId id) {
-        if (!changedEntries.open(tree, root(), id, id).next()) {
+        if (!scratchEntries.open(tree, root(), id, id).next()) {
             return false;
         }
         countChange();
-        chunk = changedEntries.chunk();
-        chunkMs = changedEntries.chunkMs();
-        chunkSeq = changedEntries.chunkSeq();
-        StreamChunk.delete(chunk, changedEntries.entry());
-        deletedInChunk(1);
-        if (id.isAfter(StreamRoot.id(root(), StreamRoot.DELETED))) {
-            StreamRoot.setId(root(), StreamRoot.DELETED, id.ms(), id.seq());
+        chunk = scratchEntries.chunk();
+        chunkMs = scratchEntries.chunkMs();
+        chunkSeq = scratchEntries.chunkSeq();
+        StreamChunk.markDeleted(chunk, scratchEntries.entryAddress());
+        onEntriesMarkedDeleted(1);
+        if (id.isAfter(StreamRoot.id(root(), StreamRoot.MAX_DELETED_ID_OFFSET))) {
+            StreamRoot.setId(root(), StreamRoot.MAX_DELETED_ID_OFFSET, id.ms(), id.seq());
         }
-        if (id.equals(StreamRoot.id(root(), StreamRoot.FIRST))) {
-            findFirst();
+        if (id.equals(StreamRoot.id(root(), StreamRoot.FIRST_ID_OFFSET))) {
+            updateFirstId();
         }
         return true;
     }
 
-    private void findFirst() {
-        boolean hasEntry = changedEntries.openAll(root()).next();
+    private void updateFirstId() {
+        boolean hasEntry = scratchEntries.openAll(root()).next();
         StreamRoot.setId(
-                root(), StreamRoot.FIRST, hasEntry ? changedEntries.ms() : 0, hasEntry ? changedEntries.seq() : 0);
+                root(),
+                StreamRoot.FIRST_ID_OFFSET,
+                hasEntry ? scratchEntries.ms() : 0,
+                hasEntry ? scratchEntries.seq() : 0);
     }
 
     /// Trims the current stream, if it exists; returns how many entries were removed.
@@ -460,7 +467,7 @@ public abstract class StreamEditor {
                 trim.references() == StreamTrim.References.ACKNOWLEDGED ? trimAcknowledged(trim) : trimChunks(trim);
         if (removed > 0) {
             countChange();
-            findFirst();
+            updateFirstId();
         }
         return removed;
     }
@@ -469,7 +476,7 @@ public abstract class StreamEditor {
         long removed = 0;
         boolean removesReferences = trim.references() == StreamTrim.References.DELETE;
         while (isTooLong(trim, 0) && goToFirstChunk()) {
-            long live = StreamChunk.live(chunk);
+            long live = StreamChunk.liveCount(chunk);
             if (trim.limit() > 0 && removed + live > trim.limit()) {
                 return removed;
             }
@@ -492,13 +499,13 @@ public abstract class StreamEditor {
     }
 
     /// Whether the stream is still too long after this many entries were marked as deleted.
-    private boolean isTooLong(StreamTrim trim, long flagged) {
-        return trim.byId() || StreamRoot.length(root()) - flagged > trim.maxLength();
+    private boolean isTooLong(StreamTrim trim, long markedDeletedCount) {
+        return trim.isByMinId() || StreamRoot.length(root()) - markedDeletedCount > trim.maxLength();
     }
 
     /// Whether all entries of the chunk must be removed.
     private boolean isWholeChunkTrimmed(StreamTrim trim, long live) {
-        if (!trim.byId()) {
+        if (!trim.isByMinId()) {
             return StreamRoot.length(root()) - live >= trim.maxLength();
         }
         return lastIdOfChunk().isBefore(trim.minId());
@@ -506,53 +513,53 @@ public abstract class StreamEditor {
 
     /// The id of the chunk's last entry, which may be deleted.
     private StreamId lastIdOfChunk() {
-        long ms = Listpack.next(StreamChunk.last(chunk));
+        long ms = Listpack.next(StreamChunk.lastEntry(chunk));
         return new StreamId(chunkMs + Listpack.number(ms), chunkSeq + Listpack.number(Listpack.next(ms)));
     }
 
     private long trimInChunk(StreamTrim trim, boolean removesReferences) {
         long first = chunk;
         long flagged = 0;
-        changedEntries.openAll(root());
-        while (changedEntries.next() && changedEntries.chunk() == first && isToBeTrimmed(trim, flagged)) {
-            StreamChunk.delete(first, changedEntries.entry());
+        scratchEntries.openAll(root());
+        while (scratchEntries.next() && scratchEntries.chunk() == first && isToBeTrimmed(trim, flagged)) {
+            StreamChunk.markDeleted(first, scratchEntries.entryAddress());
             if (removesReferences) {
-                groups.forget(changedEntries.ms(), changedEntries.seq());
+                groups.acknowledgeInAllGroups(scratchEntries.ms(), scratchEntries.seq());
             }
             flagged++;
         }
         if (flagged > 0) {
-            deletedInChunk(flagged);
+            onEntriesMarkedDeleted(flagged);
         }
         return flagged;
     }
 
-    private boolean isToBeTrimmed(StreamTrim trim, long flagged) {
-        return trim.byId() ? changedEntries.id().isBefore(trim.minId()) : isTooLong(trim, flagged);
+    private boolean isToBeTrimmed(StreamTrim trim, long markedDeletedCount) {
+        return trim.isByMinId() ? scratchEntries.id().isBefore(trim.minId()) : isTooLong(trim, markedDeletedCount);
     }
 
     private void removeReferencesToChunk() {
         long first = chunk;
-        changedEntries.openAll(root());
-        while (changedEntries.next() && changedEntries.chunk() == first) {
-            groups.forget(changedEntries.ms(), changedEntries.seq());
+        scratchEntries.openAll(root());
+        while (scratchEntries.next() && scratchEntries.chunk() == first) {
+            groups.acknowledgeInAllGroups(scratchEntries.ms(), scratchEntries.seq());
         }
     }
 
     /// Checks one entry after the other, and skips those that a group has not received or acknowledged yet.
     private long trimAcknowledged(StreamTrim trim) {
-        var deletedBefore = StreamRoot.id(root(), StreamRoot.DELETED);
+        var deletedBefore = StreamRoot.id(root(), StreamRoot.MAX_DELETED_ID_OFFSET);
         long removed = 0;
         long surplus = StreamRoot.length(root()) - trim.maxLength();
         var from = StreamId.MIN;
-        while ((trim.byId() || surplus > 0)
+        while ((trim.isByMinId() || surplus > 0)
                 && (trim.limit() == 0 || removed < trim.limit())
-                && changedEntries.open(tree, root(), from, StreamId.MAX).next()) {
-            var id = changedEntries.id();
-            if (trim.byId() && !id.isBefore(trim.minId())) {
+                && scratchEntries.open(tree, root(), from, StreamId.MAX).next()) {
+            var id = scratchEntries.id();
+            if (trim.isByMinId() && !id.isBefore(trim.minId())) {
                 break;
             }
-            if (!groups.isReferred(id)) {
+            if (!groups.isNeededByAnyGroup(id)) {
                 delete(id);
                 removed++;
                 surplus--;
@@ -562,19 +569,20 @@ public abstract class StreamEditor {
             }
             from = id.next();
         }
-        StreamRoot.setId(root(), StreamRoot.DELETED, deletedBefore.ms(), deletedBefore.seq());
+        StreamRoot.setId(root(), StreamRoot.MAX_DELETED_ID_OFFSET, deletedBefore.ms(), deletedBefore.seq());
         return removed;
     }
 
     /// Sets the metadata of the current stream.
     ///
-    /// @param deleted lowered to `last` if it is greater, because XSETID could not restore that
-    public void set(StreamId last, long added, StreamId deleted) {
+    /// @param maxDeletedId lowered to `lastId` if it is greater, because XSETID could not restore that
+    public void setMetadata(StreamId lastId, long entriesAdded, StreamId maxDeletedId) {
         countChange();
-        StreamRoot.setId(root(), StreamRoot.LAST, last.ms(), last.seq());
-        StreamRoot.setAdded(root(), Math.max(added, StreamRoot.length(root()))); // RESTORE may pass any number
-        var lower = deleted.isAfter(last) ? last : deleted;
-        StreamRoot.setId(root(), StreamRoot.DELETED, lower.ms(), lower.seq());
-        groups.limitReads();
+        StreamRoot.setId(root(), StreamRoot.LAST_ID_OFFSET, lastId.ms(), lastId.seq());
+        StreamRoot.setEntriesAdded(
+                root(), Math.max(entriesAdded, StreamRoot.length(root()))); // RESTORE may pass any number
+        var lower = maxDeletedId.isAfter(lastId) ? lastId : maxDeletedId;
+        StreamRoot.setId(root(), StreamRoot.MAX_DELETED_ID_OFFSET, lower.ms(), lower.seq());
+        groups.clampAllEntriesRead();
     }
 }

@@ -12,8 +12,8 @@ import io.redpoll.platform.bytes.Slice;
 /// next one.
 public final class StreamEntries {
     private final TreeCursor cursor = new TreeCursor();
-    private final ListpackText names = new ListpackText();
-    private final ListpackText values = new ListpackText();
+    private final ListpackText nameText = new ListpackText();
+    private final ListpackText valueText = new ListpackText();
     private final StreamIdText idText = new StreamIdText();
 
     private boolean isBackward;
@@ -30,56 +30,59 @@ public final class StreamEntries {
     private long chunk;
     private long chunkMs;
     private long chunkSeq;
-    private long masterNames;
-    private int masterCount;
-    private long following;
+    private long masterNamesAddress;
+    private int masterNameCount;
+    private long nextEntryAddress;
 
     // The current entry, identified by the position of its flags, and the fields that were not read yet.
-    private long entry;
+    private long entryAddress;
     private int flags;
     private long ms;
     private long seq;
-    private int pairs;
-    private int pairsLeft;
-    private long at;
-    private long nameAt;
-    private long name;
-    private long value;
+    private int fieldCount;
+    private int fieldsLeft;
+    private long readAddress;
+    private long nextMasterNameAddress;
+    private long nameAddress;
+    private long valueAddress;
 
     /// Begins before the first entry.
     StreamEntries openAll(long root) {
-        limit(StreamId.MIN, StreamId.MAX);
+        setRange(StreamId.MIN, StreamId.MAX);
         isBackward = false;
         if (begin(root)) {
-            cursor.first(StreamRoot.chunks(root));
-            enterAtCursor();
+            cursor.seekFirst(StreamRoot.chunks(root));
+            enterChunkAtCursor();
         }
         return this;
     }
 
     /// Begins before the first entry of a chunk that belongs to no stream.
     StreamEntries openChunk(long detached, long detachedMs, long detachedSeq) {
-        limit(StreamId.MIN, StreamId.MAX);
+        setRange(StreamId.MIN, StreamId.MAX);
         isBackward = false;
         hasTree = false;
-        enter(detached, detachedMs, detachedSeq);
+        enterChunk(detached, detachedMs, detachedSeq);
         return this;
     }
 
     /// Begins before the first entry from `from` on; ends after `to`.
     StreamEntries open(CountedTree tree, long root, StreamId from, StreamId to) {
-        limit(from, to);
+        setRange(from, to);
         isBackward = false;
         if (StreamId.compare(
-                        fromMs, fromSeq, StreamRoot.ms(root, StreamRoot.LAST), StreamRoot.seq(root, StreamRoot.LAST))
+                        fromMs,
+                        fromSeq,
+                        StreamRoot.idMs(root, StreamRoot.LAST_ID_OFFSET),
+                        StreamRoot.idSeq(root, StreamRoot.LAST_ID_OFFSET))
                 > 0) {
             chunk = 0; // the usual case for a reader that is up to date
         } else if (begin(root)) {
             long chunks = StreamRoot.chunks(root);
-            if (!tree.atMost(chunks, from.ms(), from.seq(), cursor)) {
-                cursor.first(chunks);
+            if (!tree.seekAtMost(chunks, from.ms(), from.seq(), cursor)) {
+                cursor.seekFirst(chunks);
             }
-            enterAtCursor();
+            enterChunkAtCursor();
         }
         return this;
     }
@@ -87,8 +90,11 @@ public final class StreamEntries {
     /// Goes to the entry with this id, and returns whether it exists. The search continues from the current entry if
     /// that is an earlier one of the same chunk. The iteration must have been opened forward, on the same stream.
     boolean seek(CountedTree tree, long root, StreamId id) {
-        if (chunk != 0 && entry != 0 && StreamId.compare(ms, seq, id.ms(), id.seq()) < 0 && isInChunk(tree, root, id)) {
-            limit(id, id);
+        if (chunk != 0
+                && entryAddress != 0
+                && StreamId.compare(ms, seq, id.ms(), id.seq()) < 0
+                && isInChunk(tree, root, id)) {
+            setRange(id, id);
         } else {
             open(tree, root, id, id);
         }
@@ -96,22 +102,23 @@ public final class StreamEntries {
     }
 
     private boolean isInChunk(CountedTree tree, long root, StreamId id) {
-        return !hasTree || (tree.atMost(StreamRoot.chunks(root), id.ms(), id.seq(), cursor) && cursor.item() == chunk);
+        return !hasTree
+                || (tree.seekAtMost(StreamRoot.chunks(root), id.ms(), id.seq(), cursor) && cursor.item() == chunk);
     }
 
     /// Begins after the last entry up to `from`, and goes back to `to`.
     StreamEntries openBackward(CountedTree tree, long root, StreamId from, StreamId to) {
-        limit(from, to);
+        setRange(from, to);
         isBackward = true;
         if (begin(root)) {
-            if (tree.atMost(StreamRoot.chunks(root), from.ms(), from.seq(), cursor)) {
-                enterAtCursor();
+            if (tree.seekAtMost(StreamRoot.chunks(root), from.ms(), from.seq(), cursor)) {
+                enterChunkAtCursor();
             }
         }
         return this;
     }
 
-    private void limit(StreamId from, StreamId to) {
+    private void setRange(StreamId from, StreamId to) {
         fromMs = from.ms();
         fromSeq = from.seq();
         toMs = to.ms();
@@ -121,20 +128,20 @@ public final class StreamEntries {
     /// Resets the iteration, and enters the stream's chunk if there is only one. Returns whether the chunks are in a
     /// tree.
     private boolean begin(long root) {
-        entry = 0;
+        entryAddress = 0;
         chunk = 0;
         hasTree = StreamRoot.hasTree(root);
         if (StreamRoot.chunks(root) == StreamRoot.INLINE_CHUNK) {
-            enter(StreamRoot.inlineChunk(root), StreamRoot.chunkMs(root), StreamRoot.chunkSeq(root));
+            enterChunk(StreamRoot.inlineChunk(root), StreamRoot.chunkMs(root), StreamRoot.chunkSeq(root));
         }
         return hasTree;
     }
 
-    private void enterAtCursor() {
-        enter(cursor.item(), cursor.first(), cursor.second());
+    private void enterChunkAtCursor() {
+        enterChunk(cursor.item(), cursor.keyHigh(), cursor.keyLow());
     }
 
-    private void enter(long entered, long enteredMs, long enteredSeq) {
+    private void enterChunk(long entered, long enteredMs, long enteredSeq) {
         if (!isBackward && StreamId.compare(enteredMs, enteredSeq, toMs, toSeq) > 0) {
             chunk = 0;
             return;
@@ -142,28 +149,28 @@ public final class StreamEntries {
         chunk = entered;
         chunkMs = enteredMs;
         chunkSeq = enteredSeq;
-        entry = 0;
+        entryAddress = 0;
         // A wide entry has its own chunk. A search for a later id need not walk over its fields.
         if (!isBackward
                 && StreamId.compare(chunkMs, chunkSeq, fromMs, fromSeq) < 0
-                && StreamChunk.live(chunk) + StreamChunk.deleted(chunk) == 1) {
-            following = 0;
+                && StreamChunk.liveCount(chunk) + StreamChunk.deletedCount(chunk) == 1) {
+            nextEntryAddress = 0;
             return;
         }
-        long count = StreamChunk.names(chunk);
-        masterCount = (int) Listpack.number(count);
-        masterNames = Listpack.next(count);
-        long end = masterNames;
-        for (int i = 0; i < masterCount; i++) {
+        long count = StreamChunk.nameCountAddress(chunk);
+        masterNameCount = (int) Listpack.number(count);
+        masterNamesAddress = Listpack.next(count);
+        long end = masterNamesAddress;
+        for (int i = 0; i < masterNameCount; i++) {
             end = Listpack.next(end);
         }
-        following = Listpack.next(end);
+        nextEntryAddress = Listpack.next(end);
     }
 
     /// Continues to the next entry; false at the end.
     public boolean next() {
-        while (isBackward ? retreat() : advance()) {
-            if ((flags & StreamChunk.DELETED) != 0) {
+        while (isBackward ? stepBackward() : stepForward()) {
+            if ((flags & StreamChunk.FLAG_DELETED) != 0) {
                 continue;
             }
             int order = isBackward ? -1 : 1;
@@ -179,41 +186,41 @@ public final class StreamEntries {
         return false;
     }
 
-    private boolean advance() {
+    private boolean stepForward() {
         if (chunk == 0) {
             return false;
         }
-        if (entry != 0) {
-            int left = isSame() ? pairsLeft : 2 * pairsLeft;
+        if (entryAddress != 0) {
+            int left = hasMasterFields() ? fieldsLeft : 2 * fieldsLeft;
             for (int i = 0; i < left; i++) {
-                at = Listpack.next(at);
+                readAddress = Listpack.next(readAddress);
             }
-            following = Listpack.next(at);
+            nextEntryAddress = Listpack.next(readAddress);
         }
-        while (following == 0) {
+        while (nextEntryAddress == 0) {
             if (chunk == 0 || !hasTree || !cursor.next()) {
                 chunk = 0;
                 return false;
             }
-            enterAtCursor();
+            enterChunkAtCursor();
         }
-        read(following);
+        readEntryHeader(nextEntryAddress);
         return true;
     }
 
-    private boolean retreat() {
+    private boolean stepBackward() {
         while (chunk != 0) {
-            long end = entry == 0 ? Listpack.last(chunk) : Listpack.previous(chunk, entry);
+            long end = entryAddress == 0 ? Listpack.last(chunk) : Listpack.previous(chunk, entryAddress);
             long parts = Listpack.number(end);
             if (parts > 0) {
                 for (long i = 0; i < parts; i++) {
                     end = Listpack.previous(chunk, end);
                 }
-                read(end);
+                readEntryHeader(end);
                 return true;
             }
             if (hasTree && cursor.previous()) {
-                enterAtCursor();
+                enterChunkAtCursor();
             } else {
                 chunk = 0;
             }
@@ -221,26 +228,26 @@ public final class StreamEntries {
         return false;
     }
 
-    private void read(long begin) {
-        entry = begin;
-        flags = (int) Listpack.number(begin);
-        at = Listpack.next(begin);
-        ms = chunkMs + Listpack.number(at);
-        at = Listpack.next(at);
-        seq = chunkSeq + Listpack.number(at);
-        at = Listpack.next(at);
-        if (isSame()) {
-            pairs = masterCount;
+    private void readEntryHeader(long address) {
+        entryAddress = address;
+        flags = (int) Listpack.number(address);
+        readAddress = Listpack.next(address);
+        ms = chunkMs + Listpack.number(readAddress);
+        readAddress = Listpack.next(readAddress);
+        seq = chunkSeq + Listpack.number(readAddress);
+        readAddress = Listpack.next(readAddress);
+        if (hasMasterFields()) {
+            fieldCount = masterNameCount;
         } else {
-            pairs = (int) Listpack.number(at);
-            at = Listpack.next(at);
+            fieldCount = (int) Listpack.number(readAddress);
+            readAddress = Listpack.next(readAddress);
         }
-        pairsLeft = pairs;
-        nameAt = masterNames;
+        fieldsLeft = fieldCount;
+        nextMasterNameAddress = masterNamesAddress;
     }
 
-    private boolean isSame() {
-        return (flags & StreamChunk.SAME_FIELDS) != 0;
+    private boolean hasMasterFields() {
+        return (flags & StreamChunk.FLAG_SAME_FIELDS) != 0;
     }
 
     public long ms() {
@@ -261,45 +268,45 @@ public final class StreamEntries {
     }
 
     /// Number of fields of the entry.
-    public int fields() {
-        return pairs;
+    public int fieldCount() {
+        return fieldCount;
     }
 
     /// Continues to the entry's next field; false after its last.
     public boolean nextField() {
-        if (pairsLeft == 0) {
+        if (fieldsLeft == 0) {
             return false;
         }
-        pairsLeft--;
-        if (isSame()) {
-            name = nameAt;
-            nameAt = Listpack.next(nameAt);
+        fieldsLeft--;
+        if (hasMasterFields()) {
+            nameAddress = nextMasterNameAddress;
+            nextMasterNameAddress = Listpack.next(nextMasterNameAddress);
         } else {
-            name = at;
-            at = Listpack.next(at);
+            nameAddress = readAddress;
+            readAddress = Listpack.next(readAddress);
         }
-        value = at;
-        at = Listpack.next(at);
+        valueAddress = readAddress;
+        readAddress = Listpack.next(readAddress);
         return true;
     }
 
-    public Slice field() {
-        return names.of(name);
+    public Slice fieldName() {
+        return nameText.of(nameAddress);
     }
 
     public Slice value() {
-        return values.of(value);
+        return valueText.of(valueAddress);
     }
 
     /// The entry's names and values in alternation, by index. Fast only for ascending indexes.
-    Slice word(int index) {
-        if (index / 2 < pairs - pairsLeft - 1) {
-            read(entry);
+    Slice nameOrValueAt(int index) {
+        if (index / 2 < fieldCount - fieldsLeft - 1) {
+            readEntryHeader(entryAddress);
         }
-        while (pairs - pairsLeft <= index / 2) {
+        while (fieldCount - fieldsLeft <= index / 2) {
             nextField();
         }
-        return index % 2 == 0 ? field() : value();
+        return index % 2 == 0 ? fieldName() : value();
     }
 
     /// The chunk that contains the entry.
@@ -316,7 +323,7 @@ public final class StreamEntries {
     }
 
     /// The listpack entry that holds the flags of the current stream entry.
-    long entry() {
-        return entry;
+    long entryAddress() {
+        return entryAddress;
     }
 }

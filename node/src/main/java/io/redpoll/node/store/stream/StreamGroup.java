@@ -17,34 +17,34 @@ import org.jspecify.annotations.Nullable;
 /// ```
 public final class StreamGroup {
     /// The number of entries that were read is unknown.
-    public static final long UNKNOWN = -1;
+    public static final long ENTRIES_READ_UNKNOWN = -1;
 
     static final int FIELD_BYTES = 48;
-    static final int PENDING = 32;
-    static final int CONSUMERS = 40;
-    static final int DELIVERED_FROM = 48;
+    static final int PENDING_ROOT_OFFSET = 32;
+    static final int CONSUMERS_OFFSET = 40;
+    static final int EARLIEST_DELIVERY_OFFSET = 48;
 
-    private static final int LAST = 8;
-    private static final int READ = 24;
+    private static final int LAST_ID_OFFSET = 8;
+    private static final int ENTRIES_READ_OFFSET = 24;
 
     private final Slice name = new Slice();
-    private final PendingEntries pending = new PendingEntries();
+    private final PendingEntries pendingEntries = new PendingEntries();
     private final StreamConsumer consumer = new StreamConsumer();
     private long block;
 
-    static long create(SlabCache cache, Slice name, StreamId last, long read) {
+    static long create(SlabCache cache, Slice name, StreamId last, long entriesRead) {
         long block = NamedBlocks.create(cache, FIELD_BYTES, name);
-        set(block, last.ms(), last.seq(), read);
-        Memory.putLong(block + PENDING, 0);
-        Memory.putLong(block + CONSUMERS, 0);
-        Memory.putLong(block + DELIVERED_FROM, Long.MAX_VALUE);
+        setReadPosition(block, last.ms(), last.seq(), entriesRead);
+        Memory.putLong(block + PENDING_ROOT_OFFSET, 0);
+        Memory.putLong(block + CONSUMERS_OFFSET, 0);
+        Memory.putLong(block + EARLIEST_DELIVERY_OFFSET, Long.MAX_VALUE);
         return block;
     }
 
-    static void set(long block, long ms, long seq, long read) {
-        Memory.putLong(block + LAST, ms);
-        Memory.putLong(block + LAST + 8, seq);
-        Memory.putLong(block + READ, read);
+    static void setReadPosition(long block, long ms, long seq, long entriesRead) {
+        Memory.putLong(block + LAST_ID_OFFSET, ms);
+        Memory.putLong(block + LAST_ID_OFFSET + 8, seq);
+        Memory.putLong(block + ENTRIES_READ_OFFSET, entriesRead);
     }
 
     StreamGroup point(long newBlock) {
@@ -61,28 +61,28 @@ public final class StreamGroup {
     }
 
     /// The last id that was delivered.
-    public StreamId last() {
-        return new StreamId(lastMs(), lastSeq());
+    public StreamId lastDeliveredId() {
+        return new StreamId(lastDeliveredIdMs(), lastDeliveredIdSeq());
     }
 
-    long lastMs() {
-        return Memory.getLong(block + LAST);
+    long lastDeliveredIdMs() {
+        return Memory.getLong(block + LAST_ID_OFFSET);
     }
 
-    long lastSeq() {
-        return Memory.getLong(block + LAST + 8);
+    long lastDeliveredIdSeq() {
+        return Memory.getLong(block + LAST_ID_OFFSET + 8);
     }
 
-    /// How many entries were read, or [#UNKNOWN].
-    public long read() {
-        return Memory.getLong(block + READ);
+    /// How many entries were read, or [#ENTRIES_READ_UNKNOWN].
+    public long entriesRead() {
+        return Memory.getLong(block + ENTRIES_READ_OFFSET);
     }
 
     /// A lower bound for the delivery times of the pending entries, in milliseconds since 1970. It ignores entries
     /// that were deleted from the stream, and is [Long#MAX_VALUE] if no other entry is pending. The bound may be
     /// too early, because acknowledging an entry does not change it.
-    public long deliveredFromMs() {
-        return Memory.getLong(block + DELIVERED_FROM);
+    public long earliestDeliveryMs() {
+        return Memory.getLong(block + EARLIEST_DELIVERY_OFFSET);
     }
 
     public long pendingCount() {
@@ -90,11 +90,11 @@ public final class StreamGroup {
     }
 
     /// An iterator over all pending entries of the group. All calls return the same object.
-    public PendingEntries pending() {
-        return pending.openAll(pendingRoot());
+    public PendingEntries pendingEntries() {
+        return pendingEntries.openAll(pendingRoot());
     }
 
-    public int consumers() {
+    public int consumerCount() {
         return AddressList.count(consumerList());
     }
 
@@ -104,16 +104,16 @@ public final class StreamGroup {
     }
 
     /// Like [#consumer(int)]; null if there is none of that name.
-    public @Nullable StreamConsumer consumer(Slice wanted) {
-        long found = NamedBlocks.find(consumerList(), wanted);
+    public @Nullable StreamConsumer findConsumer(Slice consumerName) {
+        long found = NamedBlocks.find(consumerList(), consumerName);
         return found == 0 ? null : consumer.point(found);
     }
 
     long pendingRoot() {
-        return Memory.getLong(block + PENDING);
+        return Memory.getLong(block + PENDING_ROOT_OFFSET);
     }
 
     long consumerList() {
-        return Memory.getLong(block + CONSUMERS);
+        return Memory.getLong(block + CONSUMERS_OFFSET);
     }
 }

@@ -15,9 +15,9 @@ public final class StreamGroups {
     private final SlabCache cache;
     private final CountedTree tree;
     private final TreeCursor cursor = new TreeCursor();
-    private final PendingEntries pending = new PendingEntries();
+    private final PendingEntries pendingEntries = new PendingEntries();
     private final StreamGroup groupView = new StreamGroup();
-    private final StreamConsumer created = new StreamConsumer();
+    private final StreamConsumer createdConsumer = new StreamConsumer();
 
     StreamGroups(StreamEditor stream, SlabCache cache, CountedTree tree) {
         this.stream = stream;
@@ -26,144 +26,151 @@ public final class StreamGroups {
     }
 
     /// Adds a new group.
-    public void create(Slice name, StreamId last, long read) {
-        long group = StreamGroup.create(cache, name, last, limited(read));
+    public void create(Slice name, StreamId lastDeliveredId, long entriesRead) {
+        long group = StreamGroup.create(cache, name, lastDeliveredId, clampEntriesRead(entriesRead));
         long root = stream.root();
-        StreamRoot.setGroups(root, NamedBlocks.add(cache, StreamRoot.groups(root), group, name));
+        StreamRoot.setGroupList(root, NamedBlocks.add(cache, StreamRoot.groupList(root), group, name));
         stream.countChange();
     }
 
     public void destroy(StreamGroup group) {
         long root = stream.root();
-        StreamRoot.setGroups(root, NamedBlocks.remove(cache, StreamRoot.groups(root), group.block()));
+        StreamRoot.setGroupList(root, NamedBlocks.remove(cache, StreamRoot.groupList(root), group.block()));
         StreamMemory.freeGroup(cache, group.block());
         stream.countChange();
     }
 
     /// Sets the id of the last entry that a group has read, and how many entries it has read so far.
-    public void set(StreamGroup group, StreamId last, long read) {
-        StreamGroup.set(group.block(), last.ms(), last.seq(), limited(read));
+    public void setReadPosition(StreamGroup group, StreamId lastDeliveredId, long entriesRead) {
+        StreamGroup.setReadPosition(
+                group.block(), lastDeliveredId.ms(), lastDeliveredId.seq(), clampEntriesRead(entriesRead));
         stream.countChange();
     }
 
     /// Lowers each group's count of entries read to the stream's count of entries added.
-    void limitReads() {
-        long list = StreamRoot.groups(stream.root());
+    void clampAllEntriesRead() {
+        long list = StreamRoot.groupList(stream.root());
         for (int i = 0; i < AddressList.count(list); i++) {
             groupView.point(AddressList.at(list, i));
-            set(groupView, groupView.last(), groupView.read());
+            setReadPosition(groupView, groupView.lastDeliveredId(), groupView.entriesRead());
         }
     }
 
     /// A group cannot have read more entries than were added: its lag would be negative.
-    private long limited(long read) {
-        return Math.max(StreamGroup.UNKNOWN, Math.min(read, StreamRoot.added(stream.root())));
+    private long clampEntriesRead(long entriesRead) {
+        return Math.max(
+                StreamGroup.ENTRIES_READ_UNKNOWN, Math.min(entriesRead, StreamRoot.entriesAdded(stream.root())));
     }
 
     /// Advances a group to an entry that it has just read, and updates its count of entries read. The id must be
     /// greater than all that the group has read before.
-    public void advance(StreamGroup group, long ms, long seq) {
+    public void advanceReadPosition(StreamGroup group, long ms, long seq) {
         var content = stream.content();
         var id = new StreamId(ms, seq);
-        var last = group.last();
-        boolean skipsNothing = !last.isBefore(content.first()) && !content.hasDeletedFrom(last);
-        boolean isCounted = group.read() != StreamGroup.UNKNOWN && skipsNothing;
-        set(group, id, isCounted ? StreamEditor.incremented(group.read()) : content.readUpTo(id));
+        var last = group.lastDeliveredId();
+        boolean skipsNothing = !last.isBefore(content.firstId()) && !content.mayHaveDeletedFrom(last);
+        boolean isCounted = group.entriesRead() != StreamGroup.ENTRIES_READ_UNKNOWN && skipsNothing;
+        setReadPosition(
+                group,
+                id,
+                isCounted ? StreamEditor.incrementSaturating(group.entriesRead()) : content.entriesAddedUpTo(id));
     }
 
     /// Adds a new consumer.
     public StreamConsumer createConsumer(StreamGroup group, Slice name, long nowMs) {
         long consumer = StreamConsumer.create(cache, name, nowMs);
         Memory.putLong(
-                group.block() + StreamGroup.CONSUMERS, NamedBlocks.add(cache, group.consumerList(), consumer, name));
+                group.block() + StreamGroup.CONSUMERS_OFFSET,
+                NamedBlocks.add(cache, group.consumerList(), consumer, name));
         stream.countChange();
-        return created.point(consumer);
+        return createdConsumer.point(consumer);
     }
 
     /// Removes a consumer with its pending entries.
     public void deleteConsumer(StreamGroup group, StreamConsumer consumer) {
-        long own = consumer.pendingRoot();
-        long all = group.pendingRoot();
-        for (boolean hasEntry = cursor.first(own); hasEntry; hasEntry = cursor.next()) {
-            all = tree.remove(all, cursor.first(), cursor.second(), CountedTree.NO_ITEM);
-            cache.free(cursor.item(), PendingEntries.BYTES);
+        long consumerPendingRoot = consumer.pendingRoot();
+        long groupPendingRoot = group.pendingRoot();
+        for (boolean hasEntry = cursor.seekFirst(consumerPendingRoot); hasEntry; hasEntry = cursor.next()) {
+            groupPendingRoot = tree.remove(groupPendingRoot, cursor.keyHigh(), cursor.keyLow(), CountedTree.NO_ITEM);
+            cache.free(cursor.item(), PendingEntries.RECORD_BYTES);
         }
-        Memory.putLong(group.block() + StreamGroup.PENDING, all);
-        CountedTree.free(cache, own);
+        Memory.putLong(group.block() + StreamGroup.PENDING_ROOT_OFFSET, groupPendingRoot);
+        CountedTree.free(cache, consumerPendingRoot);
         Memory.putLong(
-                group.block() + StreamGroup.CONSUMERS,
+                group.block() + StreamGroup.CONSUMERS_OFFSET,
                 NamedBlocks.remove(cache, group.consumerList(), consumer.block()));
         NamedBlocks.free(cache, consumer.block());
         stream.countChange();
     }
 
     /// The pending entries of a group from an id on.
-    public PendingEntries pending(StreamGroup group, StreamId from) {
-        return pending.open(tree, group.pendingRoot(), from.ms(), from.seq());
+    public PendingEntries pendingFrom(StreamGroup group, StreamId from) {
+        return pendingEntries.openFrom(tree, group.pendingRoot(), from.ms(), from.seq());
     }
 
     /// The pending entries of a consumer from an id on.
-    public PendingEntries pending(StreamConsumer consumer, StreamId from) {
-        return pending.open(tree, consumer.pendingRoot(), from.ms(), from.seq());
+    public PendingEntries pendingFrom(StreamConsumer consumer, StreamId from) {
+        return pendingEntries.openFrom(tree, consumer.pendingRoot(), from.ms(), from.seq());
     }
 
     /// The pending entry with that id; null if there is none.
-    public @Nullable PendingEntries find(StreamGroup group, StreamId id) {
-        var found = pending(group, id);
+    public @Nullable PendingEntries findPending(StreamGroup group, StreamId id) {
+        var found = pendingFrom(group, id);
         return found.next() && found.ms() == id.ms() && found.seq() == id.seq() ? found : null;
     }
 
     /// The greatest id of a pending entry; there must be one.
-    public StreamId lastPending(StreamGroup group) {
-        tree.last(group.pendingRoot(), cursor);
-        return new StreamId(cursor.first(), cursor.second());
+    public StreamId lastPendingId(StreamGroup group) {
+        tree.seekLast(group.pendingRoot(), cursor);
+        return new StreamId(cursor.keyHigh(), cursor.keyLow());
     }
 
     /// Records a delivery: the entry becomes pending for this consumer, and for no other one of the group.
-    public void deliver(StreamGroup group, StreamConsumer consumer, long ms, long seq, long deliveredMs, long count) {
+    public void recordDelivery(
+            StreamGroup group, StreamConsumer consumer, long ms, long seq, long deliveredMs, long deliveryCount) {
         stream.countChange();
-        lowerDeliveredFrom(group, deliveredMs);
-        long all = group.pendingRoot();
-        if (tree.find(all, ms, seq, CountedTree.NO_ITEM, cursor)) {
+        lowerEarliestDelivery(group, deliveredMs);
+        long groupPendingRoot = group.pendingRoot();
+        if (tree.find(groupPendingRoot, ms, seq, CountedTree.NO_ITEM, cursor)) {
             long record = cursor.item();
-            long before = PendingEntries.consumer(record);
-            PendingEntries.set(record, consumer.block(), deliveredMs, count);
-            if (before != consumer.block()) {
-                removeFromConsumer(before, ms, seq);
+            long previousConsumer = PendingEntries.consumerBlock(record);
+            PendingEntries.writeRecord(record, consumer.block(), deliveredMs, deliveryCount);
+            if (previousConsumer != consumer.block()) {
+                removeFromConsumer(previousConsumer, ms, seq);
                 addToConsumer(consumer.block(), ms, seq, record);
             }
             return;
         }
-        long record = PendingEntries.create(cache, consumer.block(), deliveredMs, count);
-        Memory.putLong(group.block() + StreamGroup.PENDING, tree.insert(all, ms, seq, record));
+        long record = PendingEntries.createRecord(cache, consumer.block(), deliveredMs, deliveryCount);
+        Memory.putLong(group.block() + StreamGroup.PENDING_ROOT_OFFSET, tree.insert(groupPendingRoot, ms, seq, record));
         addToConsumer(consumer.block(), ms, seq, record);
     }
 
     /// Records another delivery to the same consumer.
     public void deliverAgain(StreamGroup group, PendingEntries entry, long nowMs) {
         entry.deliverAgain(nowMs);
-        lowerDeliveredFrom(group, nowMs);
+        lowerEarliestDelivery(group, nowMs);
         stream.countChange();
     }
 
-    private static void lowerDeliveredFrom(StreamGroup group, long deliveredMs) {
-        if (deliveredMs < group.deliveredFromMs()) {
-            deliveredFrom(group, deliveredMs);
+    private static void lowerEarliestDelivery(StreamGroup group, long deliveredMs) {
+        if (deliveredMs < group.earliestDeliveryMs()) {
+            setEarliestDeliveryMs(group, deliveredMs);
         }
     }
 
-    /// Sets [StreamGroup#deliveredFromMs()], after the caller has looked at all pending entries.
-    public static void deliveredFrom(StreamGroup group, long ms) {
-        Memory.putLong(group.block() + StreamGroup.DELIVERED_FROM, ms);
+    /// Sets [StreamGroup#earliestDeliveryMs()], after the caller has looked at all pending entries.
+    public static void setEarliestDeliveryMs(StreamGroup group, long ms) {
+        Memory.putLong(group.block() + StreamGroup.EARLIEST_DELIVERY_OFFSET, ms);
     }
 
     private void addToConsumer(long consumer, long ms, long seq, long record) {
-        long at = consumer + StreamConsumer.PENDING;
+        long at = consumer + StreamConsumer.PENDING_ROOT_OFFSET;
         Memory.putLong(at, tree.insert(Memory.getLong(at), ms, seq, record));
     }
 
     private void removeFromConsumer(long consumer, long ms, long seq) {
-        long at = consumer + StreamConsumer.PENDING;
+        long at = consumer + StreamConsumer.PENDING_ROOT_OFFSET;
         Memory.putLong(at, tree.remove(Memory.getLong(at), ms, seq, CountedTree.NO_ITEM));
     }
 
@@ -173,33 +180,33 @@ public final class StreamGroups {
     }
 
     private boolean acknowledge(long group, long ms, long seq) {
-        long at = group + StreamGroup.PENDING;
-        long all = tree.remove(Memory.getLong(at), ms, seq, CountedTree.NO_ITEM);
+        long at = group + StreamGroup.PENDING_ROOT_OFFSET;
+        long groupPendingRoot = tree.remove(Memory.getLong(at), ms, seq, CountedTree.NO_ITEM);
         long record = tree.removedItem();
         if (record == CountedTree.NO_ITEM) {
             return false;
         }
-        Memory.putLong(at, all);
-        removeFromConsumer(PendingEntries.consumer(record), ms, seq);
-        cache.free(record, PendingEntries.BYTES);
+        Memory.putLong(at, groupPendingRoot);
+        removeFromConsumer(PendingEntries.consumerBlock(record), ms, seq);
+        cache.free(record, PendingEntries.RECORD_BYTES);
         stream.countChange();
         return true;
     }
 
     /// Removes an entry from the pending entries of all groups.
-    public void forget(long ms, long seq) {
-        long list = StreamRoot.groups(stream.root());
+    public void acknowledgeInAllGroups(long ms, long seq) {
+        long list = StreamRoot.groupList(stream.root());
         for (int i = 0; i < AddressList.count(list); i++) {
             acknowledge(AddressList.at(list, i), ms, seq);
         }
     }
 
     /// Whether any group still needs the entry, because it has not received it yet or has not acknowledged it.
-    public boolean isReferred(StreamId id) {
-        long list = StreamRoot.groups(stream.root());
+    public boolean isNeededByAnyGroup(StreamId id) {
+        long list = StreamRoot.groupList(stream.root());
         for (int i = 0; i < AddressList.count(list); i++) {
             groupView.point(AddressList.at(list, i));
-            if (id.isAfter(groupView.last())
+            if (id.isAfter(groupView.lastDeliveredId())
                     || tree.find(groupView.pendingRoot(), id.ms(), id.seq(), CountedTree.NO_ITEM, cursor)) {
                 return true;
             }

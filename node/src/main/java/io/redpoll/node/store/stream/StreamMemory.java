@@ -10,26 +10,26 @@ import io.redpoll.platform.bytes.Slice;
 /// Frees and copies the parts of a stream that are stored outside its key's record.
 public final class StreamMemory {
     /// How many groups and producers an estimate visits. A command may need one for each of its keys.
-    private static final int VISITED_MAX = 1000;
+    private static final int VISITED_OWNERS_MAX = 1000;
 
     private StreamMemory() {}
 
     /// About how many blocks there are to free. With too many groups or producers to visit, it is a high guess.
-    public static long blocks(long root) {
+    public static long estimateBlocks(long root) {
         long blocks = StreamRoot.hasTree(root) ? CountedTree.count(StreamRoot.chunks(root)) : 0;
-        long groups = StreamRoot.groups(root);
-        long producers = StreamRoot.producers(root);
+        long groups = StreamRoot.groupList(root);
+        long producers = StreamRoot.producersBlock(root);
         long owners = (long) AddressList.count(groups) + StreamProducers.count(producers);
-        if (owners > VISITED_MAX) {
-            return blocks + owners * VISITED_MAX;
+        if (owners > VISITED_OWNERS_MAX) {
+            return blocks + owners * VISITED_OWNERS_MAX;
         }
         for (int i = 0; i < AddressList.count(groups); i++) {
             long group = AddressList.at(groups, i);
             blocks += 1
-                    + CountedTree.count(pending(group))
-                    + AddressList.count(Memory.getLong(group + StreamGroup.CONSUMERS));
+                    + CountedTree.count(pendingRoot(group))
+                    + AddressList.count(Memory.getLong(group + StreamGroup.CONSUMERS_OFFSET));
         }
-        return blocks + StreamProducers.blocks(producers);
+        return blocks + StreamProducers.estimateBlocks(producers);
     }
 
     /// The total size of a stream in bytes.
@@ -39,26 +39,27 @@ public final class StreamMemory {
             long chunks = StreamRoot.chunks(root);
             bytes += CountedTree.bytes(chunks);
             var cursor = new TreeCursor();
-            for (boolean hasEntry = cursor.first(chunks); hasEntry; hasEntry = cursor.next()) {
+            for (boolean hasEntry = cursor.seekFirst(chunks); hasEntry; hasEntry = cursor.next()) {
                 bytes += SizeClass.roundUp(StreamChunk.blockBytes(cursor.item()));
             }
         }
-        long groups = StreamRoot.groups(root);
+        long groups = StreamRoot.groupList(root);
         for (int i = 0; i < AddressList.count(groups); i++) {
             bytes += bytesOfGroup(AddressList.at(groups, i));
         }
-        return bytes + AddressList.bytes(groups) + StreamProducers.bytes(StreamRoot.producers(root));
+        return bytes + AddressList.bytes(groups) + StreamProducers.bytes(StreamRoot.producersBlock(root));
     }
 
     private static long bytesOfGroup(long group) {
-        long pending = pending(group);
-        long consumers = Memory.getLong(group + StreamGroup.CONSUMERS);
+        long pending = pendingRoot(group);
+        long consumers = Memory.getLong(group + StreamGroup.CONSUMERS_OFFSET);
         long bytes = SizeClass.roundUp(NamedBlocks.bytes(group)) + AddressList.bytes(consumers);
-        bytes += CountedTree.bytes(pending) + CountedTree.count(pending) * SizeClass.roundUp(PendingEntries.BYTES);
+        bytes += CountedTree.bytes(pending)
+                + CountedTree.count(pending) * SizeClass.roundUp(PendingEntries.RECORD_BYTES);
         for (int i = 0; i < AddressList.count(consumers); i++) {
             long consumer = AddressList.at(consumers, i);
             bytes += SizeClass.roundUp(NamedBlocks.bytes(consumer))
-                    + CountedTree.bytes(Memory.getLong(consumer + StreamConsumer.PENDING));
+                    + CountedTree.bytes(Memory.getLong(consumer + StreamConsumer.PENDING_ROOT_OFFSET));
         }
         return bytes;
     }
@@ -67,38 +68,38 @@ public final class StreamMemory {
         if (StreamRoot.hasTree(root)) {
             long chunks = StreamRoot.chunks(root);
             var cursor = new TreeCursor();
-            for (boolean hasEntry = cursor.first(chunks); hasEntry; hasEntry = cursor.next()) {
+            for (boolean hasEntry = cursor.seekFirst(chunks); hasEntry; hasEntry = cursor.next()) {
                 cache.free(cursor.item(), StreamChunk.blockBytes(cursor.item()));
             }
             CountedTree.free(cache, chunks);
         }
-        long groups = StreamRoot.groups(root);
+        long groups = StreamRoot.groupList(root);
         for (int i = 0; i < AddressList.count(groups); i++) {
             freeGroup(cache, AddressList.at(groups, i));
         }
         AddressList.free(cache, groups);
-        StreamProducers.free(cache, StreamRoot.producers(root));
+        StreamProducers.free(cache, StreamRoot.producersBlock(root));
     }
 
     /// Frees a group with its consumers and their pending entries.
     static void freeGroup(SlabCache cache, long group) {
         var cursor = new TreeCursor();
-        for (boolean hasEntry = cursor.first(pending(group)); hasEntry; hasEntry = cursor.next()) {
-            cache.free(cursor.item(), PendingEntries.BYTES);
+        for (boolean hasEntry = cursor.seekFirst(pendingRoot(group)); hasEntry; hasEntry = cursor.next()) {
+            cache.free(cursor.item(), PendingEntries.RECORD_BYTES);
         }
-        CountedTree.free(cache, pending(group));
-        long consumers = Memory.getLong(group + StreamGroup.CONSUMERS);
+        CountedTree.free(cache, pendingRoot(group));
+        long consumers = Memory.getLong(group + StreamGroup.CONSUMERS_OFFSET);
         for (int i = 0; i < AddressList.count(consumers); i++) {
             long consumer = AddressList.at(consumers, i);
-            CountedTree.free(cache, Memory.getLong(consumer + StreamConsumer.PENDING));
+            CountedTree.free(cache, Memory.getLong(consumer + StreamConsumer.PENDING_ROOT_OFFSET));
             NamedBlocks.free(cache, consumer);
         }
         AddressList.free(cache, consumers);
         NamedBlocks.free(cache, group);
     }
 
-    private static long pending(long group) {
-        return Memory.getLong(group + StreamGroup.PENDING);
+    private static long pendingRoot(long group) {
+        return Memory.getLong(group + StreamGroup.PENDING_ROOT_OFFSET);
     }
 
     /// Completes a deep copy: after the bytes of a root were copied, duplicates everything that it points to.
@@ -107,23 +108,23 @@ public final class StreamMemory {
         if (StreamRoot.hasTree(root)) {
             StreamRoot.setChunks(root, copyChunks(cache, tree, StreamRoot.chunks(root)));
         }
-        long groups = StreamRoot.groups(root);
+        long groups = StreamRoot.groupList(root);
         long copied = 0;
         var name = new Slice();
         for (int i = 0; i < AddressList.count(groups); i++) {
             long group = copyGroup(cache, tree, AddressList.at(groups, i));
             copied = NamedBlocks.add(cache, copied, group, NamedBlocks.name(group, name));
         }
-        StreamRoot.setGroups(root, copied);
-        StreamRoot.setProducers(root, StreamProducers.copy(cache, tree, StreamRoot.producers(root)));
+        StreamRoot.setGroupList(root, copied);
+        StreamRoot.setProducersBlock(root, StreamProducers.copy(cache, tree, StreamRoot.producersBlock(root)));
     }
 
     private static long copyChunks(SlabCache cache, CountedTree tree, long chunks) {
         long copied = 0;
         var cursor = new TreeCursor();
-        for (boolean hasEntry = cursor.first(chunks); hasEntry; hasEntry = cursor.next()) {
+        for (boolean hasEntry = cursor.seekFirst(chunks); hasEntry; hasEntry = cursor.next()) {
             long chunk = copyBlock(cache, cursor.item(), StreamChunk.blockBytes(cursor.item()));
-            copied = tree.insert(copied, cursor.first(), cursor.second(), chunk);
+            copied = tree.insert(copied, cursor.keyHigh(), cursor.keyLow(), chunk);
         }
         return copied;
     }
@@ -131,7 +132,7 @@ public final class StreamMemory {
     private static long copyGroup(SlabCache cache, CountedTree tree, long group) {
         long copy = copyBlock(cache, group, NamedBlocks.bytes(group));
         long pending = 0;
-        long consumers = Memory.getLong(group + StreamGroup.CONSUMERS);
+        long consumers = Memory.getLong(group + StreamGroup.CONSUMERS_OFFSET);
         long copiedConsumers = 0;
         var name = new Slice();
         var cursor = new TreeCursor();
@@ -140,19 +141,19 @@ public final class StreamMemory {
             long consumer = copyBlock(cache, before, NamedBlocks.bytes(before));
             copiedConsumers = NamedBlocks.add(cache, copiedConsumers, consumer, NamedBlocks.name(consumer, name));
             long own = 0;
-            for (boolean hasEntry = cursor.first(Memory.getLong(before + StreamConsumer.PENDING));
+            for (boolean hasEntry = cursor.seekFirst(Memory.getLong(before + StreamConsumer.PENDING_ROOT_OFFSET));
                     hasEntry;
                     hasEntry = cursor.next()) {
                 long record = cursor.item();
-                long copied = PendingEntries.create(
-                        cache, consumer, PendingEntries.deliveredMs(record), PendingEntries.count(record));
-                own = tree.insert(own, cursor.first(), cursor.second(), copied);
-                pending = tree.insert(pending, cursor.first(), cursor.second(), copied);
+                long copied = PendingEntries.createRecord(
+                        cache, consumer, PendingEntries.deliveredMs(record), PendingEntries.deliveryCount(record));
+                own = tree.insert(own, cursor.keyHigh(), cursor.keyLow(), copied);
+                pending = tree.insert(pending, cursor.keyHigh(), cursor.keyLow(), copied);
             }
-            Memory.putLong(consumer + StreamConsumer.PENDING, own);
+            Memory.putLong(consumer + StreamConsumer.PENDING_ROOT_OFFSET, own);
         }
-        Memory.putLong(copy + StreamGroup.PENDING, pending);
-        Memory.putLong(copy + StreamGroup.CONSUMERS, copiedConsumers);
+        Memory.putLong(copy + StreamGroup.PENDING_ROOT_OFFSET, pending);
+        Memory.putLong(copy + StreamGroup.CONSUMERS_OFFSET, copiedConsumers);
         return copy;
     }
 
@@ -164,13 +165,13 @@ public final class StreamMemory {
 
     /// Changes the size of a block and keeps its content, as far as it fits. Returns the new block, or the same one if
     /// the size does not change.
-    static long resize(SlabCache cache, long chunk, long before, long bytes) {
-        if (SizeClass.of(before) == SizeClass.of(bytes)) {
+    static long resizeBlock(SlabCache cache, long chunk, long oldBytes, long newBytes) {
+        if (SizeClass.of(oldBytes) == SizeClass.of(newBytes)) {
             return chunk;
         }
-        long resized = cache.allocate(bytes);
-        Memory.copy(chunk, resized, Math.min(before, bytes));
-        cache.free(chunk, before);
+        long resized = cache.allocate(newBytes);
+        Memory.copy(chunk, resized, Math.min(oldBytes, newBytes));
+        cache.free(chunk, oldBytes);
         return resized;
     }
 }

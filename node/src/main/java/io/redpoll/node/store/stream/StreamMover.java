@@ -14,11 +14,11 @@ import io.redpoll.platform.process.MemoryCeiling;
 /// The stream may change between two steps. Some parts are then skipped or visited twice, which does no harm.
 public final class StreamMover {
     /// The index of a group or a consumer before the first one.
-    private static final int NONE = -1;
+    private static final int BEFORE_FIRST = -1;
 
     /// A consumer with more pending entries stays, because all of them must change in one step. They take more memory
     /// than the region that the consumer keeps from being freed. At the memory limit, it moves nevertheless.
-    private static final int PENDING_MAX = 32_768;
+    private static final int MOVABLE_PENDING_MAX = 32_768;
 
     private final BlockMover mover;
     private final CountedTree tree;
@@ -26,9 +26,9 @@ public final class StreamMover {
     private final Slice name = new Slice();
 
     // Where the next step begins.
-    private int group;
-    private int consumer;
-    private int producer;
+    private int groupIndex;
+    private int consumerIndex;
+    private int producerIndex;
     private long rank;
 
     public StreamMover(SlabCache cache, BlockMover mover) {
@@ -38,107 +38,107 @@ public final class StreamMover {
 
     /// Starts with another stream.
     public void begin() {
-        group = NONE;
-        consumer = NONE;
-        producer = 0;
+        groupIndex = BEFORE_FIRST;
+        consumerIndex = BEFORE_FIRST;
+        producerIndex = 0;
         rank = 0;
     }
 
     /// Moves about [BlockMover#BLOCKS_PER_STEP] blocks, and returns whether there may be more.
-    public boolean step(long root) {
+    public boolean moveNextBlocks(long root) {
         long end = mover.checkedCount() + BlockMover.BLOCKS_PER_STEP;
-        while (group < AddressList.count(StreamRoot.groups(root))) {
+        while (groupIndex < AddressList.count(StreamRoot.groupList(root))) {
             if (mover.checkedCount() >= end) {
                 return true;
             }
-            if (group == NONE) {
+            if (groupIndex == BEFORE_FIRST) {
                 moveChunks(root);
-            } else if (consumer == NONE) {
-                moveGroup(NamedBlocks.move(mover, StreamRoot.groups(root), group));
+            } else if (consumerIndex == BEFORE_FIRST) {
+                moveGroup(NamedBlocks.move(mover, StreamRoot.groupList(root), groupIndex));
             } else {
-                moveConsumer(AddressList.at(StreamRoot.groups(root), group));
+                moveConsumer(AddressList.at(StreamRoot.groupList(root), groupIndex));
             }
         }
-        return StreamRoot.producers(root) != 0 && moveProducers(root, end);
+        return StreamRoot.producersBlock(root) != 0 && moveProducers(root, end);
     }
 
     private void moveChunks(long root) {
         long chunks = StreamRoot.hasTree(root) ? StreamRoot.chunks(root) : 0;
         if (rank >= CountedTree.count(chunks)) {
-            StreamRoot.setGroups(root, AddressList.move(mover, StreamRoot.groups(root)));
-            group++;
+            StreamRoot.setGroupList(root, AddressList.move(mover, StreamRoot.groupList(root)));
+            groupIndex++;
             rank = 0;
             return;
         }
         chunks = tree.move(mover, chunks, rank);
         StreamRoot.setChunks(root, chunks);
-        for (tree.atRank(chunks, rank, cursor); rank < tree.rankAfterMove(); rank++, cursor.next()) {
+        for (tree.seekRank(chunks, rank, cursor); rank < tree.rankAfterMove(); rank++, cursor.next()) {
             replaceItem(chunks, cursor.item(), mover.move(cursor.item(), StreamChunk.blockBytes(cursor.item())));
         }
     }
 
     /// Moves one leaf of the group's tree. The records move with their consumers.
     private void moveGroup(long block) {
-        long pending = Memory.getLong(block + StreamGroup.PENDING);
+        long pending = Memory.getLong(block + StreamGroup.PENDING_ROOT_OFFSET);
         if (rank < CountedTree.count(pending)) {
-            Memory.putLong(block + StreamGroup.PENDING, tree.move(mover, pending, rank));
+            Memory.putLong(block + StreamGroup.PENDING_ROOT_OFFSET, tree.move(mover, pending, rank));
             rank = tree.rankAfterMove();
             return;
         }
-        long list = block + StreamGroup.CONSUMERS;
+        long list = block + StreamGroup.CONSUMERS_OFFSET;
         Memory.putLong(list, AddressList.move(mover, Memory.getLong(list)));
-        consumer++;
+        consumerIndex++;
         rank = 0;
     }
 
     private void moveConsumer(long groupBlock) {
-        long consumers = Memory.getLong(groupBlock + StreamGroup.CONSUMERS);
-        if (consumer >= AddressList.count(consumers)) {
-            group++;
-            consumer = NONE;
+        long consumers = Memory.getLong(groupBlock + StreamGroup.CONSUMERS_OFFSET);
+        if (consumerIndex >= AddressList.count(consumers)) {
+            groupIndex++;
+            consumerIndex = BEFORE_FIRST;
             rank = 0;
             return;
         }
-        long block = AddressList.at(consumers, consumer);
-        long pending = Memory.getLong(block + StreamConsumer.PENDING);
+        long block = AddressList.at(consumers, consumerIndex);
+        long pending = Memory.getLong(block + StreamConsumer.PENDING_ROOT_OFFSET);
         if (rank < CountedTree.count(pending)) {
             pending = tree.move(mover, pending, rank);
-            Memory.putLong(block + StreamConsumer.PENDING, pending);
-            moveRecords(pending, Memory.getLong(groupBlock + StreamGroup.PENDING));
+            Memory.putLong(block + StreamConsumer.PENDING_ROOT_OFFSET, pending);
+            movePendingRecords(pending, Memory.getLong(groupBlock + StreamGroup.PENDING_ROOT_OFFSET));
             return;
         }
-        if (CountedTree.count(pending) <= PENDING_MAX || MemoryCeiling.isAtLimitWith(0)) {
-            long moved = NamedBlocks.move(mover, consumers, consumer);
-            for (boolean hasEntry = moved != block && cursor.first(pending); hasEntry; hasEntry = cursor.next()) {
+        if (CountedTree.count(pending) <= MOVABLE_PENDING_MAX || MemoryCeiling.isAtLimitWith(0)) {
+            long moved = NamedBlocks.move(mover, consumers, consumerIndex);
+            for (boolean hasEntry = moved != block && cursor.seekFirst(pending); hasEntry; hasEntry = cursor.next()) {
                 PendingEntries.setConsumer(cursor.item(), moved);
             }
         }
-        consumer++;
+        consumerIndex++;
         rank = 0;
     }
 
     /// Moves the records of the leaf that was moved last.
-    private void moveRecords(long ofConsumer, long ofGroup) {
-        for (tree.atRank(ofConsumer, rank, cursor); rank < tree.rankAfterMove(); rank++, cursor.next()) {
+    private void movePendingRecords(long consumerPendingRoot, long groupPendingRoot) {
+        for (tree.seekRank(consumerPendingRoot, rank, cursor); rank < tree.rankAfterMove(); rank++, cursor.next()) {
             long record = cursor.item();
-            long moved = mover.move(record, PendingEntries.BYTES);
-            replaceItem(ofConsumer, record, moved);
-            replaceItem(ofGroup, record, moved);
+            long moved = mover.move(record, PendingEntries.RECORD_BYTES);
+            replaceItem(consumerPendingRoot, record, moved);
+            replaceItem(groupPendingRoot, record, moved);
         }
     }
 
-    /// Returns whether there may be more after the mover has seen `end` blocks.
-    private boolean moveProducers(long root, long end) {
-        long block = mover.move(StreamRoot.producers(root), StreamProducers.BYTES);
-        StreamRoot.setProducers(root, block);
-        long list = AddressList.move(mover, Memory.getLong(block + StreamProducers.LIST));
-        Memory.putLong(block + StreamProducers.LIST, list);
-        while (producer < AddressList.count(list)) {
-            if (!moveIds(NamedBlocks.move(mover, list, producer))) {
-                producer++;
+    /// Returns whether there may be more after the mover has seen `seenBlocksMax` blocks.
+    private boolean moveProducers(long root, long seenBlocksMax) {
+        long block = mover.move(StreamRoot.producersBlock(root), StreamProducers.BYTES);
+        StreamRoot.setProducersBlock(root, block);
+        long list = AddressList.move(mover, Memory.getLong(block + StreamProducers.PRODUCER_LIST_OFFSET));
+        Memory.putLong(block + StreamProducers.PRODUCER_LIST_OFFSET, list);
+        while (producerIndex < AddressList.count(list)) {
+            if (!moveIds(NamedBlocks.move(mover, list, producerIndex))) {
+                producerIndex++;
                 rank = 0;
             }
-            if (mover.checkedCount() >= end) {
+            if (mover.checkedCount() >= seenBlocksMax) {
                 return true;
             }
         }
@@ -147,20 +147,20 @@ public final class StreamMover {
 
     /// Moves one leaf of a producer's tree with its ids; returns false if there was none left.
     private boolean moveIds(long block) {
-        long byEntry = StreamProducers.byEntry(block);
+        long byEntry = StreamProducers.idsByEntry(block);
         if (rank >= CountedTree.count(byEntry)) {
             return false;
         }
-        long byName = AddressList.move(mover, StreamProducers.byName(block));
-        Memory.putLong(block + StreamProducers.BY_NAME, byName);
+        long byName = AddressList.move(mover, StreamProducers.idsByName(block));
+        Memory.putLong(block + StreamProducers.IDS_BY_NAME_OFFSET, byName);
         byEntry = tree.move(mover, byEntry, rank);
-        Memory.putLong(block + StreamProducers.BY_ENTRY, byEntry);
-        for (tree.atRank(byEntry, rank, cursor); rank < tree.rankAfterMove(); rank++, cursor.next()) {
+        Memory.putLong(block + StreamProducers.IDS_BY_ENTRY_OFFSET, byEntry);
+        for (tree.seekRank(byEntry, rank, cursor); rank < tree.rankAfterMove(); rank++, cursor.next()) {
             long id = cursor.item();
             replaceItem(
                     byEntry,
                     id,
-                    NamedBlocks.move(mover, byName, NamedBlocks.search(byName, NamedBlocks.name(id, name))));
+                    NamedBlocks.move(mover, byName, NamedBlocks.insertionIndex(byName, NamedBlocks.name(id, name))));
         }
         return true;
     }
@@ -168,7 +168,7 @@ public final class StreamMover {
     /// Changes the entry with the cursor's key.
     private void replaceItem(long root, long item, long moved) {
         if (moved != item) {
-            tree.replaceItem(root, cursor.first(), cursor.second(), item, moved);
+            tree.replaceItem(root, cursor.keyHigh(), cursor.keyLow(), item, moved);
         }
     }
 }

@@ -30,19 +30,19 @@ public final class StreamProducers {
     }
 
     static final int BYTES = 40;
-    static final int SECONDS = 0;
-    static final int IDS_MAX = 4;
-    static final int ADDED = 8;
-    static final int DUPLICATES = 16;
-    static final int LIST = 24;
-    static final int NEXT = 32;
+    static final int RETENTION_OFFSET = 0;
+    static final int IDS_MAX_OFFSET = 4;
+    static final int IDS_ADDED_OFFSET = 8;
+    static final int DUPLICATES_OFFSET = 16;
+    static final int PRODUCER_LIST_OFFSET = 24;
+    static final int NEXT_TO_CLEAN_OFFSET = 32;
 
     static final int PRODUCER_BYTES = 16;
-    static final int BY_ENTRY = 8;
-    static final int BY_NAME = 16;
+    static final int IDS_BY_ENTRY_OFFSET = 8;
+    static final int IDS_BY_NAME_OFFSET = 16;
 
     static final int ID_BYTES = 16;
-    static final int ENTRY = 8;
+    static final int ENTRY_ID_OFFSET = 8;
 
     private final Slice producerName = new Slice();
     private final Slice idName = new Slice();
@@ -54,97 +54,97 @@ public final class StreamProducers {
     }
 
     /// For how many seconds an id is kept.
-    public int seconds() {
-        return Memory.getInt(block + SECONDS);
+    public int retentionSeconds() {
+        return Memory.getInt(block + RETENTION_OFFSET);
     }
 
     /// How many ids are kept for each producer.
     public int idsMax() {
-        return Memory.getInt(block + IDS_MAX);
+        return Memory.getInt(block + IDS_MAX_OFFSET);
     }
 
     /// How many ids were ever added.
-    public long added() {
-        return Memory.getLong(block + ADDED);
+    public long idsAdded() {
+        return Memory.getLong(block + IDS_ADDED_OFFSET);
     }
 
     /// How many entries were sent again.
-    public long duplicates() {
-        return Memory.getLong(block + DUPLICATES);
+    public long duplicateCount() {
+        return Memory.getLong(block + DUPLICATES_OFFSET);
     }
 
     public int count() {
-        return AddressList.count(list());
+        return AddressList.count(producerList());
     }
 
     /// Number of ids of all producers.
-    public long ids() {
+    public long idCount() {
         long ids = 0;
         for (int i = 0; i < count(); i++) {
-            ids += ids(i);
+            ids += idCount(i);
         }
         return ids;
     }
 
     /// Number of ids of the producer at an index.
-    public int ids(int producer) {
-        return AddressList.count(byName(AddressList.at(list(), producer)));
+    public int idCount(int producerIndex) {
+        return AddressList.count(idsByName(AddressList.at(producerList(), producerIndex)));
     }
 
     /// Passes on the ids of the producer at an index, the oldest first.
-    public void forEach(int producer, Visitor visitor) {
-        long at = AddressList.at(list(), producer);
+    public void forEachId(int producerIndex, Visitor visitor) {
+        long at = AddressList.at(producerList(), producerIndex);
         NamedBlocks.name(at, producerName);
         var cursor = new TreeCursor();
-        for (boolean hasEntry = cursor.first(byEntry(at)); hasEntry; hasEntry = cursor.next()) {
-            var entry = new StreamId(cursor.first(), cursor.second());
+        for (boolean hasEntry = cursor.seekFirst(idsByEntry(at)); hasEntry; hasEntry = cursor.next()) {
+            var entry = new StreamId(cursor.keyHigh(), cursor.keyLow());
             visitor.visit(producerName, NamedBlocks.name(cursor.item(), idName), entry);
         }
     }
 
     /// The name of the producer at an index.
-    public Slice name(int producer) {
-        return NamedBlocks.name(AddressList.at(list(), producer), producerName);
+    public Slice name(int producerIndex) {
+        return NamedBlocks.name(AddressList.at(producerList(), producerIndex), producerName);
     }
 
-    private long list() {
-        return Memory.getLong(block + LIST);
+    private long producerList() {
+        return Memory.getLong(block + PRODUCER_LIST_OFFSET);
     }
 
-    static long byEntry(long producer) {
-        return Memory.getLong(producer + BY_ENTRY);
+    static long idsByEntry(long producer) {
+        return Memory.getLong(producer + IDS_BY_ENTRY_OFFSET);
     }
 
-    static long byName(long producer) {
-        return Memory.getLong(producer + BY_NAME);
+    static long idsByName(long producer) {
+        return Memory.getLong(producer + IDS_BY_NAME_OFFSET);
     }
 
-    static StreamId entry(long id) {
-        return new StreamId(Memory.getLong(id + ENTRY), Memory.getLong(id + ENTRY + 8));
+    static StreamId entryIdOf(long id) {
+        return new StreamId(Memory.getLong(id + ENTRY_ID_OFFSET), Memory.getLong(id + ENTRY_ID_OFFSET + 8));
     }
 
     /// Number of producers in a block, which may be 0.
     static int count(long block) {
-        return block == 0 ? 0 : AddressList.count(Memory.getLong(block + LIST));
+        return block == 0 ? 0 : AddressList.count(Memory.getLong(block + PRODUCER_LIST_OFFSET));
     }
 
     /// About how many blocks there are to free.
-    static long blocks(long block) {
-        return block == 0 ? 0 : new StreamProducers().point(block).ids();
+    static long estimateBlocks(long block) {
+        return block == 0 ? 0 : new StreamProducers().point(block).idCount();
     }
 
     static long bytes(long block) {
         if (block == 0) {
             return 0;
         }
-        long list = Memory.getLong(block + LIST);
+        long list = Memory.getLong(block + PRODUCER_LIST_OFFSET);
         long bytes = SizeClass.roundUp(BYTES) + AddressList.bytes(list);
         for (int i = 0; i < AddressList.count(list); i++) {
             long producer = AddressList.at(list, i);
-            long ids = byName(producer);
+            long ids = idsByName(producer);
             bytes += SizeClass.roundUp(NamedBlocks.bytes(producer))
                     + AddressList.bytes(ids)
-                    + CountedTree.bytes(byEntry(producer));
+                    + CountedTree.bytes(idsByEntry(producer));
             for (int k = 0; k < AddressList.count(ids); k++) {
                 bytes += SizeClass.roundUp(NamedBlocks.bytes(AddressList.at(ids, k)));
             }
@@ -154,13 +154,13 @@ public final class StreamProducers {
 
     static void free(SlabCache cache, long block) {
         if (block != 0) {
-            freeAll(cache, Memory.getLong(block + LIST));
+            freeProducerList(cache, Memory.getLong(block + PRODUCER_LIST_OFFSET));
             cache.free(block, BYTES);
         }
     }
 
     /// Frees a list of producers with their ids.
-    static void freeAll(SlabCache cache, long list) {
+    static void freeProducerList(SlabCache cache, long list) {
         for (int i = 0; i < AddressList.count(list); i++) {
             freeProducer(cache, AddressList.at(list, i));
         }
@@ -168,12 +168,12 @@ public final class StreamProducers {
     }
 
     static void freeProducer(SlabCache cache, long producer) {
-        long ids = byName(producer);
+        long ids = idsByName(producer);
         for (int i = 0; i < AddressList.count(ids); i++) {
             NamedBlocks.free(cache, AddressList.at(ids, i));
         }
         AddressList.free(cache, ids);
-        CountedTree.free(cache, byEntry(producer));
+        CountedTree.free(cache, idsByEntry(producer));
         NamedBlocks.free(cache, producer);
     }
 
@@ -183,7 +183,7 @@ public final class StreamProducers {
             return 0;
         }
         long copy = StreamMemory.copyBlock(cache, block, BYTES);
-        long list = Memory.getLong(block + LIST);
+        long list = Memory.getLong(block + PRODUCER_LIST_OFFSET);
         long copied = 0;
         var name = new Slice();
         for (int i = 0; i < AddressList.count(list); i++) {
@@ -191,18 +191,18 @@ public final class StreamProducers {
             long producer = StreamMemory.copyBlock(cache, before, NamedBlocks.bytes(before));
             long byEntry = 0;
             long byName = 0;
-            for (int k = 0; k < AddressList.count(byName(before)); k++) {
-                long id = AddressList.at(byName(before), k);
+            for (int k = 0; k < AddressList.count(idsByName(before)); k++) {
+                long id = AddressList.at(idsByName(before), k);
                 long copiedId = StreamMemory.copyBlock(cache, id, NamedBlocks.bytes(id));
-                var entry = entry(id);
+                var entry = entryIdOf(id);
                 byEntry = tree.insert(byEntry, entry.ms(), entry.seq(), copiedId);
                 byName = NamedBlocks.add(cache, byName, copiedId, NamedBlocks.name(copiedId, name));
             }
-            Memory.putLong(producer + BY_ENTRY, byEntry);
-            Memory.putLong(producer + BY_NAME, byName);
+            Memory.putLong(producer + IDS_BY_ENTRY_OFFSET, byEntry);
+            Memory.putLong(producer + IDS_BY_NAME_OFFSET, byName);
             copied = NamedBlocks.add(cache, copied, producer, NamedBlocks.name(producer, name));
         }
-        Memory.putLong(copy + LIST, copied);
+        Memory.putLong(copy + PRODUCER_LIST_OFFSET, copied);
         return copy;
     }
 }

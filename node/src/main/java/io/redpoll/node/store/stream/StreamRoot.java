@@ -28,18 +28,18 @@ final class StreamRoot {
     static final long NO_CHUNK = 0;
     static final long INLINE_CHUNK = 1;
 
-    static final int LAST = 8;
-    static final int FIRST = 24;
-    static final int DELETED = 40;
+    static final int LAST_ID_OFFSET = 8;
+    static final int FIRST_ID_OFFSET = 24;
+    static final int MAX_DELETED_ID_OFFSET = 40;
 
-    private static final int LENGTH = 0;
-    private static final int ADDED = 56;
-    private static final int CHUNKS = 64;
-    private static final int GROUPS = 72;
-    private static final int PRODUCERS = 80;
-    private static final int CHUNK_ID = 88;
-    private static final int WIDEST = 104;
-    private static final int LARGEST = 108;
+    private static final int LENGTH_OFFSET = 0;
+    private static final int ENTRIES_ADDED_OFFSET = 56;
+    private static final int CHUNKS_OFFSET = 64;
+    private static final int GROUPS_OFFSET = 72;
+    private static final int PRODUCERS_OFFSET = 80;
+    private static final int CHUNK_ID_OFFSET = 88;
+    private static final int WIDEST_ENTRY_OFFSET = 104;
+    private static final int LARGEST_ENTRY_OFFSET = 108;
 
     private StreamRoot() {}
 
@@ -51,58 +51,58 @@ final class StreamRoot {
     }
 
     static long length(long root) {
-        return Memory.getLong(root + LENGTH);
+        return Memory.getLong(root + LENGTH_OFFSET);
     }
 
     static void setLength(long root, long length) {
-        Memory.putLong(root + LENGTH, length);
+        Memory.putLong(root + LENGTH_OFFSET, length);
     }
 
-    /// @param which [#LAST], [#FIRST] or [#DELETED]
-    static long ms(long root, int which) {
-        return Memory.getLong(root + which);
+    /// @param idOffset [#LAST_ID_OFFSET], [#FIRST_ID_OFFSET] or [#MAX_DELETED_ID_OFFSET]
+    static long idMs(long root, int idOffset) {
+        return Memory.getLong(root + idOffset);
     }
 
-    static long seq(long root, int which) {
-        return Memory.getLong(root + which + 8);
+    static long idSeq(long root, int idOffset) {
+        return Memory.getLong(root + idOffset + 8);
     }
 
-    static StreamId id(long root, int which) {
-        return new StreamId(ms(root, which), seq(root, which));
+    static StreamId id(long root, int idOffset) {
+        return new StreamId(idMs(root, idOffset), idSeq(root, idOffset));
     }
 
-    static void setId(long root, int which, long ms, long seq) {
-        Memory.putLong(root + which, ms);
-        Memory.putLong(root + which + 8, seq);
+    static void setId(long root, int idOffset, long ms, long seq) {
+        Memory.putLong(root + idOffset, ms);
+        Memory.putLong(root + idOffset + 8, seq);
     }
 
-    static long added(long root) {
-        return Memory.getLong(root + ADDED);
+    static long entriesAdded(long root) {
+        return Memory.getLong(root + ENTRIES_ADDED_OFFSET);
     }
 
-    static void setAdded(long root, long added) {
-        Memory.putLong(root + ADDED, added);
+    static void setEntriesAdded(long root, long added) {
+        Memory.putLong(root + ENTRIES_ADDED_OFFSET, added);
     }
 
-    static int widest(long root) {
-        return Memory.getInt(root + WIDEST);
+    static int widestEntryFields(long root) {
+        return Memory.getInt(root + WIDEST_ENTRY_OFFSET);
     }
 
-    static int largest(long root) {
-        return Memory.getInt(root + LARGEST);
+    static int largestEntryBytes(long root) {
+        return Memory.getInt(root + LARGEST_ENTRY_OFFSET);
     }
 
     static void trackEntrySize(long root, int fields, long bytes) {
-        Memory.putInt(root + WIDEST, Math.max(widest(root), fields));
-        Memory.putInt(root + LARGEST, Math.clamp(bytes, largest(root), Integer.MAX_VALUE));
+        Memory.putInt(root + WIDEST_ENTRY_OFFSET, Math.max(widestEntryFields(root), fields));
+        Memory.putInt(root + LARGEST_ENTRY_OFFSET, Math.clamp(bytes, largestEntryBytes(root), Integer.MAX_VALUE));
     }
 
     static long chunks(long root) {
-        return Memory.getLong(root + CHUNKS);
+        return Memory.getLong(root + CHUNKS_OFFSET);
     }
 
     static void setChunks(long root, long chunks) {
-        Memory.putLong(root + CHUNKS, chunks);
+        Memory.putLong(root + CHUNKS_OFFSET, chunks);
     }
 
     /// Whether the chunks are in a tree.
@@ -110,33 +110,33 @@ final class StreamRoot {
         return chunks(root) > INLINE_CHUNK;
     }
 
-    static long groups(long root) {
-        return Memory.getLong(root + GROUPS);
+    static long groupList(long root) {
+        return Memory.getLong(root + GROUPS_OFFSET);
     }
 
-    static void setGroups(long root, long groups) {
-        Memory.putLong(root + GROUPS, groups);
+    static void setGroupList(long root, long groups) {
+        Memory.putLong(root + GROUPS_OFFSET, groups);
     }
 
-    static long producers(long root) {
-        return Memory.getLong(root + PRODUCERS);
+    static long producersBlock(long root) {
+        return Memory.getLong(root + PRODUCERS_OFFSET);
     }
 
-    static void setProducers(long root, long producers) {
-        Memory.putLong(root + PRODUCERS, producers);
+    static void setProducersBlock(long root, long producers) {
+        Memory.putLong(root + PRODUCERS_OFFSET, producers);
     }
 
     static long chunkMs(long root) {
-        return Memory.getLong(root + CHUNK_ID);
+        return Memory.getLong(root + CHUNK_ID_OFFSET);
     }
 
     static long chunkSeq(long root) {
-        return Memory.getLong(root + CHUNK_ID + 8);
+        return Memory.getLong(root + CHUNK_ID_OFFSET + 8);
     }
 
     static void setChunkId(long root, long ms, long seq) {
-        Memory.putLong(root + CHUNK_ID, ms);
-        Memory.putLong(root + CHUNK_ID + 8, seq);
+        Memory.putLong(root + CHUNK_ID_OFFSET, ms);
+        Memory.putLong(root + CHUNK_ID_OFFSET + 8, seq);
     }
 
     static long inlineChunk(long root) {

@@ -12,8 +12,8 @@ import io.redpoll.platform.bytes.Memory;
 /// hold the slot lock of the tree.
 ///
 /// Keys are compared as unsigned numbers. Keys of 16 bytes are unique. Keys of 8 bytes may be equal; such entries are
-/// ordered by their items with [#compareTied(long, long)], which a subclass may override. Key and item together must be
-/// unique.
+/// ordered by their items with [#compareItems(long, long)], which a subclass may override. Key and item together must
+/// be unique.
 ///
 /// Entries added in ascending or descending order fill the leaves completely; entries added at random fill about two
 /// thirds. A node that is less than a third full is merged with a neighbour or takes entries from it. No method except
@@ -37,17 +37,17 @@ public class CountedTree {
     private final int innerCapacity;
 
     // The key and item that are being searched for.
-    private long first;
-    private long second;
-    private long sought;
-    private Tie tie = Tie.BY_ITEM;
+    private long soughtKeyHigh;
+    private long soughtKeyLow;
+    private long soughtItem;
+    private Tie tieOrder = Tie.BY_ITEM;
 
     // The path of the last descent: its nodes, and the index in each of them.
-    private final long[] nodes = new long[DEPTH_MAX];
-    private final int[] indexes = new int[DEPTH_MAX];
+    private final long[] pathNodes = new long[DEPTH_MAX];
+    private final int[] pathIndexes = new int[DEPTH_MAX];
     private int depth;
     private long leaf;
-    private int index;
+    private int indexInLeaf;
 
     private long removedItem;
     private long rankAfterMove;
@@ -62,27 +62,27 @@ public class CountedTree {
 
     /// How an entry's item compares with the sought item, if their keys of 8 bytes are equal: negative, 0 or
     /// positive. By default items are unsigned numbers.
-    protected int compareTied(long item, long sought) {
+    protected int compareItems(long item, long sought) {
         return Long.compareUnsigned(item, sought);
     }
 
     /// Number of entries.
     public static long count(long root) {
-        return root == 0 ? 0 : TreeNode.total(root);
+        return root == 0 ? 0 : TreeNode.totalEntries(root);
     }
 
     /// Adds an entry that does not exist yet.
     ///
-    /// @param second 0 if keys have 8 bytes
+    /// @param keyLow 0 if keys have 8 bytes
     /// @return the new root
-    public long insert(long root, long first, long second, long item) {
+    public long insert(long root, long keyHigh, long keyLow, long item) {
         if (root == 0) {
             long added = TreeNode.create(cache, 0, keyBytes, TreeNode.capacityFor(1, keyBytes));
             TreeNode.setCount(added, 1);
-            write(added, 0, first, second, item);
+            write(added, 0, keyHigh, keyLow, item);
             return added;
         }
-        seek(first, second, Tie.BY_ITEM, item);
+        setSearchTarget(keyHigh, keyLow, Tie.BY_ITEM, item);
         descend(root);
         assert !isFound() : "an entry was added twice";
         if (TreeNode.count(leaf) == TreeNode.capacity(leaf)) {
@@ -90,19 +90,19 @@ public class CountedTree {
                 return insertWithSplit(root, item);
             }
             int count = TreeNode.count(leaf);
-            leaf = rebuilt(leaf, count + 1 + (count >>> 1));
+            leaf = resizeRootLeaf(leaf, count + 1 + (count >>> 1));
         }
-        TreeNode.insertGap(leaf, index);
-        write(leaf, index, first, second, item);
+        TreeNode.insertGap(leaf, indexInLeaf);
+        write(leaf, indexInLeaf, keyHigh, keyLow, item);
         if (depth == 0) {
             return leaf;
         }
-        boolean isFirst = index == 0;
+        boolean isFirst = indexInLeaf == 0;
         for (int d = depth - 1; d >= 0; d--) {
-            TreeNode.addEntriesBelow(nodes[d], indexes[d], 1);
+            TreeNode.addEntriesBelow(pathNodes[d], pathIndexes[d], 1);
             if (isFirst) {
-                TreeNode.copyFirst(nodes[d], indexes[d], d == depth - 1 ? leaf : nodes[d + 1]);
-                isFirst = indexes[d] == 0;
+                TreeNode.copyFirstEntryOfChild(pathNodes[d], pathIndexes[d], d == depth - 1 ? leaf : pathNodes[d + 1]);
+                isFirst = pathIndexes[d] == 0;
             }
         }
         return root;
@@ -110,19 +110,20 @@ public class CountedTree {
 
     /// Removes an entry if it exists; [#removedItem()] then returns its item.
     ///
-    /// @param item the item, or another value that [#compareTied(long, long)] accepts; ignored for keys of 16 bytes
+    /// @param item the item, or another value that [#compareItems(long, long)] accepts; ignored for keys of 16
+    ///     bytes
     /// @return the new root
-    public long remove(long root, long first, long second, long item) {
+    public long remove(long root, long keyHigh, long keyLow, long item) {
         removedItem = NO_ITEM;
         if (root == 0) {
             return 0;
         }
-        seek(first, second, Tie.BY_ITEM, item);
+        setSearchTarget(keyHigh, keyLow, Tie.BY_ITEM, item);
         descend(root);
         if (!isFound()) {
             return root;
         }
-        removedItem = item(leaf, index);
+        removedItem = item(leaf, indexInLeaf);
         return removeEntries(root, 1);
     }
 
@@ -164,8 +165,8 @@ public class CountedTree {
         long left = count;
         long after = root;
         while (left > 0) {
-            descendTo(after, rank);
-            int taken = (int) Math.min(left, TreeNode.count(leaf) - index);
+            descendToRank(after, rank);
+            int taken = (int) Math.min(left, TreeNode.count(leaf) - indexInLeaf);
             after = removeEntries(after, taken);
             left -= taken;
         }
@@ -174,87 +175,87 @@ public class CountedTree {
 
     /// Replaces the item of an existing entry by one with the same order. The old item must still be valid for
     /// comparisons.
-    public void replaceItem(long root, long first, long second, long item, long replacement) {
-        seek(first, second, Tie.BY_ITEM, item);
+    public void replaceItem(long root, long keyHigh, long keyLow, long item, long replacement) {
+        setSearchTarget(keyHigh, keyLow, Tie.BY_ITEM, item);
         descend(root);
         assert isFound() : "no entry to replace";
-        Memory.putLong(TreeNode.entry(leaf, index) + keyBytes, replacement);
-        boolean isFirst = index == 0;
+        Memory.putLong(TreeNode.entry(leaf, indexInLeaf) + keyBytes, replacement);
+        boolean isFirst = indexInLeaf == 0;
         for (int d = depth - 1; d >= 0 && isFirst; d--) {
-            TreeNode.copyFirst(nodes[d], indexes[d], d == depth - 1 ? leaf : nodes[d + 1]);
-            isFirst = indexes[d] == 0;
+            TreeNode.copyFirstEntryOfChild(pathNodes[d], pathIndexes[d], d == depth - 1 ? leaf : pathNodes[d + 1]);
+            isFirst = pathIndexes[d] == 0;
         }
     }
 
     /// Moves the cursor to an entry or, if it does not exist, to the one that would follow it.
     ///
     /// @return whether it exists
-    public boolean find(long root, long first, long second, long item, TreeCursor cursor) {
+    public boolean find(long root, long keyHigh, long keyLow, long item, TreeCursor cursor) {
         if (root == 0) {
             cursor.clear();
             return false;
         }
-        seek(first, second, Tie.BY_ITEM, item);
+        setSearchTarget(keyHigh, keyLow, Tie.BY_ITEM, item);
         descend(root);
-        cursor.forward(leaf, index);
+        cursor.moveToOrNext(leaf, indexInLeaf);
         return isFound();
     }
 
     /// Goes to the first entry with the key or a greater one.
-    public boolean atLeast(long root, long first, long second, TreeCursor cursor) {
+    public boolean seekAtLeast(long root, long keyHigh, long keyLow, TreeCursor cursor) {
         if (root == 0) {
             cursor.clear();
             return false;
         }
-        seek(first, second, Tie.BEHIND, NO_ITEM);
+        setSearchTarget(keyHigh, keyLow, Tie.BEHIND, NO_ITEM);
         descend(root);
-        return cursor.forward(leaf, index);
+        return cursor.moveToOrNext(leaf, indexInLeaf);
     }
 
     /// Goes to the last entry with the key or a smaller one.
-    public boolean atMost(long root, long first, long second, TreeCursor cursor) {
+    public boolean seekAtMost(long root, long keyHigh, long keyLow, TreeCursor cursor) {
         if (root == 0) {
             cursor.clear();
             return false;
         }
-        seek(first, second, Tie.BEFORE, NO_ITEM);
+        setSearchTarget(keyHigh, keyLow, Tie.BEFORE, NO_ITEM);
         descend(root);
-        return cursor.backward(leaf, index - 1);
+        return cursor.moveToOrPrevious(leaf, indexInLeaf - 1);
     }
 
     /// Number of entries before an entry, which need not exist.
-    public long rank(long root, long first, long second, long item) {
-        return rank(root, first, second, Tie.BY_ITEM, item);
+    public long rank(long root, long keyHigh, long keyLow, long item) {
+        return rank(root, keyHigh, keyLow, Tie.BY_ITEM, item);
     }
 
     /// Number of entries with a smaller key.
-    public long countBelow(long root, long first, long second) {
-        return rank(root, first, second, Tie.BEHIND, NO_ITEM);
+    public long countBelow(long root, long keyHigh, long keyLow) {
+        return rank(root, keyHigh, keyLow, Tie.BEHIND, NO_ITEM);
     }
 
     /// Number of entries with this key or a smaller one.
-    public long countAtMost(long root, long first, long second) {
-        return rank(root, first, second, Tie.BEFORE, NO_ITEM);
+    public long countAtMost(long root, long keyHigh, long keyLow) {
+        return rank(root, keyHigh, keyLow, Tie.BEFORE, NO_ITEM);
     }
 
     /// Moves the cursor to the entry with this rank, from 0.
     ///
     /// @return whether it exists
-    public boolean atRank(long root, long rank, TreeCursor cursor) {
+    public boolean seekRank(long root, long rank, TreeCursor cursor) {
         if (rank < 0 || rank >= count(root)) {
             cursor.clear();
             return false;
         }
-        descendTo(root, rank);
-        return cursor.forward(leaf, index);
+        descendToRank(root, rank);
+        return cursor.moveToOrNext(leaf, indexInLeaf);
     }
 
-    public boolean first(long root, TreeCursor cursor) {
-        return toFirst(root, cursor);
+    public boolean seekFirst(long root, TreeCursor cursor) {
+        return seekFirstEntry(root, cursor);
     }
 
-    /// Like [#first(long, TreeCursor)], for callers without a tree object.
-    public static boolean toFirst(long root, TreeCursor cursor) {
+    /// Like [#seekFirst(long, TreeCursor)], for callers without a tree object.
+    public static boolean seekFirstEntry(long root, TreeCursor cursor) {
         if (root == 0) {
             cursor.clear();
             return false;
@@ -263,11 +264,11 @@ public class CountedTree {
         while (TreeNode.level(node) > 0) {
             node = TreeNode.child(node, 0);
         }
-        return cursor.forward(node, 0);
+        return cursor.moveToOrNext(node, 0);
     }
 
-    public boolean last(long root, TreeCursor cursor) {
-        return atRank(root, count(root) - 1, cursor);
+    public boolean seekLast(long root, TreeCursor cursor) {
+        return seekRank(root, count(root) - 1, cursor);
     }
 
     /// Frees a tree's nodes. The caller must free the items first.
@@ -299,26 +300,26 @@ public class CountedTree {
         return bytes;
     }
 
-    private long rank(long root, long first, long second, Tie tie, long item) {
+    private long rank(long root, long keyHigh, long keyLow, Tie tie, long item) {
         if (root == 0) {
             return 0;
         }
-        seek(first, second, tie, item);
+        setSearchTarget(keyHigh, keyLow, tie, item);
         descend(root);
-        long rank = index;
+        long rank = indexInLeaf;
         for (int d = 0; d < depth; d++) {
-            for (int i = 0; i < indexes[d]; i++) {
-                rank += TreeNode.entriesBelow(nodes[d], i);
+            for (int i = 0; i < pathIndexes[d]; i++) {
+                rank += TreeNode.entriesBelow(pathNodes[d], i);
             }
         }
         return rank;
     }
 
-    private void seek(long first, long second, Tie tie, long item) {
-        this.first = first;
-        this.second = second;
-        this.tie = tie;
-        this.sought = item;
+    private void setSearchTarget(long keyHigh, long keyLow, Tie tie, long item) {
+        this.soughtKeyHigh = keyHigh;
+        this.soughtKeyLow = keyLow;
+        this.tieOrder = tie;
+        this.soughtItem = item;
     }
 
     /// Descends to the leaf that contains or would contain the search target, and finds the first entry in it that is
@@ -327,16 +328,16 @@ public class CountedTree {
         long node = root;
         depth = 0;
         while (TreeNode.level(node) > 0) {
-            int child = Math.max(0, search(node, true) - 1);
-            nodes[depth] = node;
-            indexes[depth++] = child;
+            int child = Math.max(0, countBeforeTarget(node, true) - 1);
+            pathNodes[depth] = node;
+            pathIndexes[depth++] = child;
             node = TreeNode.child(node, child);
         }
         leaf = node;
-        index = search(node, false);
+        indexInLeaf = countBeforeTarget(node, false);
     }
 
-    private void descendTo(long root, long rank) {
+    private void descendToRank(long root, long rank) {
         long node = root;
         long left = rank;
         depth = 0;
@@ -347,23 +348,23 @@ public class CountedTree {
                 left -= below;
                 below = TreeNode.entriesBelow(node, ++child);
             }
-            nodes[depth] = node;
-            indexes[depth++] = child;
+            pathNodes[depth] = node;
+            pathIndexes[depth++] = child;
             node = TreeNode.child(node, child);
         }
         leaf = node;
-        index = (int) left;
+        indexInLeaf = (int) left;
     }
 
     /// How many of a node's entries are less than the search target or, if `orEqual`, less than or equal to it.
-    private int search(long node, boolean orEqual) {
+    private int countBeforeTarget(long node, boolean orEqual) {
         int bytes = TreeNode.entryBytes(node);
         long entries = TreeNode.entry(node, 0);
         int low = 0;
         int high = TreeNode.count(node);
         while (low < high) {
             int middle = (low + high) >>> 1;
-            int order = compare(entries + (long) middle * bytes);
+            int order = compareToTarget(entries + (long) middle * bytes);
             if (order < 0 || (order == 0 && orEqual)) {
                 low = middle + 1;
             } else {
@@ -373,45 +374,45 @@ public class CountedTree {
         return low;
     }
 
-    private int compare(long entry) {
+    private int compareToTarget(long entry) {
         long key = Memory.getLong(entry);
-        if (key != first) {
-            return Long.compareUnsigned(key, first);
+        if (key != soughtKeyHigh) {
+            return Long.compareUnsigned(key, soughtKeyHigh);
         }
         if (keyBytes == 16) {
             long half = Memory.getLong(entry + 8);
-            if (half != second) {
-                return Long.compareUnsigned(half, second);
+            if (half != soughtKeyLow) {
+                return Long.compareUnsigned(half, soughtKeyLow);
             }
         }
-        return switch (tie) {
+        return switch (tieOrder) {
             case BEHIND -> 1;
             case BEFORE -> -1;
-            case BY_ITEM -> keyBytes == 16 ? 0 : compareTied(Memory.getLong(entry + 8), sought);
+            case BY_ITEM -> keyBytes == 16 ? 0 : compareItems(Memory.getLong(entry + 8), soughtItem);
         };
     }
 
     private boolean isFound() {
-        return index < TreeNode.count(leaf) && compare(TreeNode.entry(leaf, index)) == 0;
+        return indexInLeaf < TreeNode.count(leaf) && compareToTarget(TreeNode.entry(leaf, indexInLeaf)) == 0;
     }
 
     private long item(long leaf, int index) {
         return Memory.getLong(TreeNode.entry(leaf, index) + keyBytes);
     }
 
-    private void write(long leaf, int index, long first, long second, long item) {
+    private void write(long leaf, int index, long keyHigh, long keyLow, long item) {
         long entry = TreeNode.entry(leaf, index);
-        Memory.putLong(entry, first);
+        Memory.putLong(entry, keyHigh);
         if (keyBytes == 16) {
-            Memory.putLong(entry + 8, second);
+            Memory.putLong(entry + 8, keyLow);
         }
         Memory.putLong(entry + keyBytes, item);
     }
 
-    /// Replaces a leaf that is the whole tree by one with room for `wanted` entries, and frees the old one.
-    private long rebuilt(long leaf, int wanted) {
-        long rebuilt = TreeNode.create(cache, 0, keyBytes, TreeNode.capacityFor(wanted, keyBytes));
-        TreeNode.moveLeft(rebuilt, leaf, TreeNode.count(leaf));
+    /// Replaces a leaf that is the whole tree by one with room for `capacityMin` entries, and frees the old one.
+    private long resizeRootLeaf(long leaf, int capacityMin) {
+        long rebuilt = TreeNode.create(cache, 0, keyBytes, TreeNode.capacityFor(capacityMin, keyBytes));
+        TreeNode.moveEntriesLeft(rebuilt, leaf, TreeNode.count(leaf));
         TreeNode.free(cache, leaf);
         return rebuilt;
     }
@@ -419,25 +420,25 @@ public class CountedTree {
     /// Inserts the entry that was searched for into a full leaf. Splits the leaf, and its parents if they are full as
     /// well. At the edges of the tree the old node stays full, because further entries are likely at the same edge.
     private long insertWithSplit(long root, long item) {
-        boolean atEnd = index == leafCapacity && TreeNode.next(leaf) == 0;
-        boolean atStart = index == 0 && TreeNode.previous(leaf) == 0;
+        boolean atEnd = indexInLeaf == leafCapacity && TreeNode.next(leaf) == 0;
+        boolean atStart = indexInLeaf == 0 && TreeNode.previous(leaf) == 0;
         int kept = atEnd ? leafCapacity : atStart ? 0 : leafCapacity / 2;
         long right = split(leaf, kept);
-        TreeNode.link(leaf, right);
-        boolean goesRight = index >= kept && !atStart;
+        TreeNode.linkAfter(leaf, right);
+        boolean goesRight = indexInLeaf >= kept && !atStart;
         long target = goesRight ? right : leaf;
-        int place = goesRight ? index - kept : index;
+        int place = goesRight ? indexInLeaf - kept : indexInLeaf;
         TreeNode.insertGap(target, place);
-        write(target, place, first, second, item);
+        write(target, place, soughtKeyHigh, soughtKeyLow, item);
 
         long left = leaf;
         for (int d = depth - 1; d >= 0; d--) {
-            long node = nodes[d];
-            TreeNode.updateChildEntry(node, indexes[d], left);
+            long node = pathNodes[d];
+            TreeNode.updateChildEntry(node, pathIndexes[d], left);
             long added = right;
             right = 0;
             if (added != 0) {
-                int at = indexes[d] + 1;
+                int at = pathIndexes[d] + 1;
                 if (TreeNode.count(node) < innerCapacity) {
                     insertChild(node, at, added);
                 } else {
@@ -464,23 +465,23 @@ public class CountedTree {
 
     private long split(long node, int kept) {
         long right = TreeNode.create(cache, TreeNode.level(node), keyBytes, TreeNode.capacity(node));
-        TreeNode.moveRight(node, right, TreeNode.count(node) - kept);
+        TreeNode.moveEntriesRight(node, right, TreeNode.count(node) - kept);
         return right;
     }
 
     /// Removes entries of the found leaf from the found index on, and rebalances the nodes above it.
-    private long removeEntries(long root, int taken) {
-        TreeNode.removeEntries(leaf, index, taken);
+    private long removeEntries(long root, int removedCount) {
+        TreeNode.removeEntries(leaf, indexInLeaf, removedCount);
         long child = leaf;
         for (int d = depth - 1; d >= 0; d--) {
-            long node = nodes[d];
-            int at = indexes[d];
+            long node = pathNodes[d];
+            int at = pathIndexes[d];
             if (TreeNode.count(child) == 0) {
                 freeSubtree(child);
                 TreeNode.removeEntries(node, at, 1);
             } else {
-                TreeNode.addEntriesBelow(node, at, -taken);
-                TreeNode.copyFirst(node, at, child);
+                TreeNode.addEntriesBelow(node, at, -removedCount);
+                TreeNode.copyFirstEntryOfChild(node, at, child);
                 if (TreeNode.count(child) <= TreeNode.capacity(child) / 3 && TreeNode.count(node) > 1) {
                     rebalance(node, at == 0 ? 0 : at - 1);
                 }
@@ -498,7 +499,7 @@ public class CountedTree {
         int rightCount = TreeNode.count(right);
         int capacity = TreeNode.capacity(left);
         if (leftCount + rightCount <= capacity - capacity / 8) {
-            TreeNode.moveLeft(left, right, rightCount);
+            TreeNode.moveEntriesLeft(left, right, rightCount);
             freeSubtree(right);
             TreeNode.addEntriesBelow(node, at, TreeNode.entriesBelow(node, at + 1));
             TreeNode.removeEntries(node, at + 1, 1);
@@ -506,9 +507,9 @@ public class CountedTree {
         }
         int half = (leftCount + rightCount) / 2;
         if (leftCount > half) {
-            TreeNode.moveRight(left, right, leftCount - half);
+            TreeNode.moveEntriesRight(left, right, leftCount - half);
         } else {
-            TreeNode.moveLeft(left, right, half - leftCount);
+            TreeNode.moveEntriesLeft(left, right, half - leftCount);
         }
         TreeNode.updateChildEntry(node, at, left);
         TreeNode.updateChildEntry(node, at + 1, right);
@@ -536,6 +537,6 @@ public class CountedTree {
             return 0;
         }
         boolean hasMuchRoom = TreeNode.level(top) == 0 && count < TreeNode.capacity(top) / 4;
-        return hasMuchRoom ? rebuilt(top, count + 1 + (count >>> 1)) : top;
+        return hasMuchRoom ? resizeRootLeaf(top, count + 1 + (count >>> 1)) : top;
     }
 }

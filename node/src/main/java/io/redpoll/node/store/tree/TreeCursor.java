@@ -17,12 +17,12 @@ public final class TreeCursor {
     }
 
     /// The key, or its first half.
-    public long first() {
+    public long keyHigh() {
         return Memory.getLong(entry);
     }
 
     /// The second half of a key of 16 bytes.
-    public long second() {
+    public long keyLow() {
         return Memory.getLong(entry + 8);
     }
 
@@ -33,7 +33,7 @@ public final class TreeCursor {
     /// Goes to the first entry of a tree.
     ///
     /// @return whether there is one
-    public boolean first(long root) {
+    public boolean seekFirst(long root) {
         if (root == 0) {
             clear();
             return false;
@@ -42,21 +42,21 @@ public final class TreeCursor {
         while (TreeNode.level(node) > 0) {
             node = TreeNode.child(node, 0);
         }
-        return forward(node, 0);
+        return moveToOrNext(node, 0);
     }
 
     /// Goes to the next entry. After the last one, the cursor is at no entry and cannot go back.
     ///
     /// @return whether there is one
     public boolean next() {
-        return isAtEntry() && forward(leaf, index + 1);
+        return isAtEntry() && moveToOrNext(leaf, index + 1);
     }
 
     /// Goes to the previous entry. Before the first one, the cursor is at no entry and cannot go back.
     ///
     /// @return whether there is one
     public boolean previous() {
-        return isAtEntry() && backward(leaf, index - 1);
+        return isAtEntry() && moveToOrPrevious(leaf, index - 1);
     }
 
     /// Resets the cursor, so that it is not at any entry.
@@ -66,32 +66,32 @@ public final class TreeCursor {
     }
 
     /// Moves to an entry of a leaf, or to the first entry of the next leaf if the index is past the end of this one.
-    boolean forward(long leaf, int index) {
+    boolean moveToOrNext(long leaf, int index) {
         if (index < TreeNode.count(leaf)) {
-            return at(leaf, index);
+            return moveTo(leaf, index);
         }
         long next = TreeNode.next(leaf);
         if (next != 0) {
-            return at(next, 0);
+            return moveTo(next, 0);
         }
         clear();
         return false;
     }
 
     /// Moves to an entry of a leaf, or to the last one of the previous leaf if the index is −1.
-    boolean backward(long leaf, int index) {
+    boolean moveToOrPrevious(long leaf, int index) {
         if (index >= 0) {
-            return at(leaf, index);
+            return moveTo(leaf, index);
         }
         long previous = TreeNode.previous(leaf);
         if (previous != 0) {
-            return at(previous, TreeNode.count(previous) - 1);
+            return moveTo(previous, TreeNode.count(previous) - 1);
         }
         clear();
         return false;
     }
 
-    private boolean at(long leaf, int index) {
+    private boolean moveTo(long leaf, int index) {
         this.leaf = leaf;
         this.index = index;
         entry = TreeNode.entry(leaf, index);

@@ -24,14 +24,14 @@ import io.redpoll.platform.bytes.Memory;
 final class TreeNode {
     private static final int NODE_BYTES = 1024;
     private static final int ITEM_BYTES = 8;
-    private static final int BELOW_BYTES = 16;
+    private static final int CHILD_REFERENCE_BYTES = 16;
 
-    private static final int NEXT = 0;
-    private static final int PREVIOUS = 8;
-    private static final int COUNT = 16;
-    private static final int CAPACITY = 18;
-    private static final int LEVEL = 20;
-    private static final int KEY_BYTES = 21;
+    private static final int NEXT_OFFSET = 0;
+    private static final int PREVIOUS_OFFSET = 8;
+    private static final int COUNT_OFFSET = 16;
+    private static final int CAPACITY_OFFSET = 18;
+    private static final int LEVEL_OFFSET = 20;
+    private static final int KEY_BYTES_OFFSET = 21;
     private static final int HEADER_BYTES = 24;
 
     private TreeNode() {}
@@ -51,12 +51,12 @@ final class TreeNode {
     /// Creates a node without entries and neighbours.
     static long create(SlabCache cache, int level, int keyBytes, int capacity) {
         long node = cache.allocate(bytes(level, keyBytes, capacity));
-        Memory.putLong(node + NEXT, 0);
-        Memory.putLong(node + PREVIOUS, 0);
-        Memory.putShort(node + COUNT, (short) 0);
-        Memory.putShort(node + CAPACITY, (short) capacity);
-        Memory.putByte(node + LEVEL, (byte) level);
-        Memory.putByte(node + KEY_BYTES, (byte) keyBytes);
+        Memory.putLong(node + NEXT_OFFSET, 0);
+        Memory.putLong(node + PREVIOUS_OFFSET, 0);
+        Memory.putShort(node + COUNT_OFFSET, (short) 0);
+        Memory.putShort(node + CAPACITY_OFFSET, (short) capacity);
+        Memory.putByte(node + LEVEL_OFFSET, (byte) level);
+        Memory.putByte(node + KEY_BYTES_OFFSET, (byte) keyBytes);
         return node;
     }
 
@@ -70,23 +70,23 @@ final class TreeNode {
     }
 
     static int count(long node) {
-        return Memory.getShort(node + COUNT);
+        return Memory.getShort(node + COUNT_OFFSET);
     }
 
     static void setCount(long node, int count) {
-        Memory.putShort(node + COUNT, (short) count);
+        Memory.putShort(node + COUNT_OFFSET, (short) count);
     }
 
     static int capacity(long node) {
-        return Memory.getShort(node + CAPACITY);
+        return Memory.getShort(node + CAPACITY_OFFSET);
     }
 
     static int level(long node) {
-        return Memory.getByte(node + LEVEL);
+        return Memory.getByte(node + LEVEL_OFFSET);
     }
 
     static int keyBytes(long node) {
-        return Memory.getByte(node + KEY_BYTES);
+        return Memory.getByte(node + KEY_BYTES_OFFSET);
     }
 
     static int entryBytes(long node) {
@@ -109,10 +109,10 @@ final class TreeNode {
         if (moved != child) {
             Memory.putLong(entry(node, index) + keyBytes(node) + ITEM_BYTES, moved);
             if (next(moved) != 0) {
-                Memory.putLong(next(moved) + PREVIOUS, moved);
+                Memory.putLong(next(moved) + PREVIOUS_OFFSET, moved);
             }
             if (previous(moved) != 0) {
-                Memory.putLong(previous(moved) + NEXT, moved);
+                Memory.putLong(previous(moved) + NEXT_OFFSET, moved);
             }
         }
         return moved;
@@ -124,7 +124,7 @@ final class TreeNode {
     }
 
     /// Number of entries in and below a node.
-    static long total(long node) {
+    static long totalEntries(long node) {
         int count = count(node);
         if (level(node) == 0) {
             return count;
@@ -143,14 +143,14 @@ final class TreeNode {
 
     /// Updates an inner node's entry after a change of its child.
     static void updateChildEntry(long node, int index, long child) {
-        copyFirst(node, index, child);
+        copyFirstEntryOfChild(node, index, child);
         long address = entry(node, index) + keyBytes(node) + ITEM_BYTES;
         Memory.putLong(address, child);
-        Memory.putLong(address + 8, total(child));
+        Memory.putLong(address + 8, totalEntries(child));
     }
 
     /// Updates an inner node's entry with the first entry of its child.
-    static void copyFirst(long node, int index, long child) {
+    static void copyFirstEntryOfChild(long node, int index, long child) {
         Memory.copy(entry(child, 0), entry(node, index), keyBytes(node) + ITEM_BYTES);
     }
 
@@ -165,52 +165,52 @@ final class TreeNode {
         setCount(node, count + 1);
     }
 
-    /// Removes `taken` entries.
-    static void removeEntries(long node, int index, int taken) {
+    /// Removes `removedCount` entries.
+    static void removeEntries(long node, int index, int removedCount) {
         int count = count(node);
-        long bytes = (long) (count - index - taken) * entryBytes(node);
+        long bytes = (long) (count - index - removedCount) * entryBytes(node);
         if (bytes > 0) {
-            Memory.move(entry(node, index + taken), entry(node, index), bytes);
+            Memory.move(entry(node, index + removedCount), entry(node, index), bytes);
         }
-        setCount(node, count - taken);
+        setCount(node, count - removedCount);
     }
 
-    /// Moves the last `moved` entries of a node to the front of its right neighbour.
-    static void moveRight(long left, long right, int moved) {
+    /// Moves the last `movedCount` entries of a node to the front of its right neighbour.
+    static void moveEntriesRight(long left, long right, int movedCount) {
         int rightCount = count(right);
-        int leftCount = count(left) - moved;
+        int leftCount = count(left) - movedCount;
         if (rightCount > 0) {
-            Memory.move(entry(right, 0), entry(right, moved), (long) rightCount * entryBytes(right));
+            Memory.move(entry(right, 0), entry(right, movedCount), (long) rightCount * entryBytes(right));
         }
-        Memory.copy(entry(left, leftCount), entry(right, 0), (long) moved * entryBytes(right));
+        Memory.copy(entry(left, leftCount), entry(right, 0), (long) movedCount * entryBytes(right));
         setCount(left, leftCount);
-        setCount(right, rightCount + moved);
+        setCount(right, rightCount + movedCount);
     }
 
-    /// Moves the first `moved` entries of a node to the end of its left neighbour.
-    static void moveLeft(long left, long right, int moved) {
+    /// Moves the first `movedCount` entries of a node to the end of its left neighbour.
+    static void moveEntriesLeft(long left, long right, int movedCount) {
         int leftCount = count(left);
-        Memory.copy(entry(right, 0), entry(left, leftCount), (long) moved * entryBytes(left));
-        setCount(left, leftCount + moved);
-        removeEntries(right, 0, moved);
+        Memory.copy(entry(right, 0), entry(left, leftCount), (long) movedCount * entryBytes(left));
+        setCount(left, leftCount + movedCount);
+        removeEntries(right, 0, movedCount);
     }
 
     static long next(long leaf) {
-        return Memory.getLong(leaf + NEXT);
+        return Memory.getLong(leaf + NEXT_OFFSET);
     }
 
     static long previous(long leaf) {
-        return Memory.getLong(leaf + PREVIOUS);
+        return Memory.getLong(leaf + PREVIOUS_OFFSET);
     }
 
     /// Links a new leaf after another one.
-    static void link(long leaf, long added) {
+    static void linkAfter(long leaf, long added) {
         long next = next(leaf);
-        Memory.putLong(added + NEXT, next);
-        Memory.putLong(added + PREVIOUS, leaf);
-        Memory.putLong(leaf + NEXT, added);
+        Memory.putLong(added + NEXT_OFFSET, next);
+        Memory.putLong(added + PREVIOUS_OFFSET, leaf);
+        Memory.putLong(leaf + NEXT_OFFSET, added);
         if (next != 0) {
-            Memory.putLong(next + PREVIOUS, added);
+            Memory.putLong(next + PREVIOUS_OFFSET, added);
         }
     }
 
@@ -218,15 +218,15 @@ final class TreeNode {
         long next = next(leaf);
         long previous = previous(leaf);
         if (previous != 0) {
-            Memory.putLong(previous + NEXT, next);
+            Memory.putLong(previous + NEXT_OFFSET, next);
         }
         if (next != 0) {
-            Memory.putLong(next + PREVIOUS, previous);
+            Memory.putLong(next + PREVIOUS_OFFSET, previous);
         }
     }
 
     private static int entryBytes(int level, int keyBytes) {
-        return keyBytes + ITEM_BYTES + (level == 0 ? 0 : BELOW_BYTES);
+        return keyBytes + ITEM_BYTES + (level == 0 ? 0 : CHILD_REFERENCE_BYTES);
     }
 
     private static long bytes(int level, int keyBytes, int capacity) {

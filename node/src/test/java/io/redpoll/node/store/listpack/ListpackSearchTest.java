@@ -34,7 +34,7 @@ class ListpackSearchTest {
             if (isOtherCommand) {
                 search.reset();
             } else if (entry == 0) {
-                search.added(name);
+                search.onNameAdded(name);
             }
         }
     }

@@ -101,7 +101,7 @@ class ListpackTest {
             var value = Slice.of(model.get(i));
             long found = Listpack.find(Listpack.first(listpack), value, 1);
             assertEquals(Listpack.seek(listpack, model.indexOf(model.get(i))), found);
-            assertEquals(value.length(), Listpack.length(found));
+            assertEquals(value.length(), Listpack.textLength(found));
         }
         assertEquals(0, Listpack.find(Listpack.first(listpack), Slice.of("not there"), 1));
         assertFalse(Listpack.bytes(listpack) > ROOM);

@@ -47,7 +47,7 @@ class CountedTreeTest {
             tree = isShort
                     ? new CountedTree(cache, keyBytes) {
                         @Override
-                        protected int compareTied(long item, long sought) {
+                        protected int compareItems(long item, long sought) {
                             return Long.compare(Long.reverse(item), Long.reverse(sought));
                         }
                     }
@@ -75,20 +75,20 @@ class CountedTreeTest {
         }
 
         Entry atCursor() {
-            return entry(cursor.first(), isShort ? 0 : cursor.second(), cursor.item());
+            return entry(cursor.keyHigh(), isShort ? 0 : cursor.keyLow(), cursor.item());
         }
 
         /// Iterates in both directions.
         void check() {
             assertEquals(model.size(), CountedTree.count(root));
-            var there = tree.first(root, cursor);
+            var there = tree.seekFirst(root, cursor);
             for (var entry : model.values()) {
                 assertTrue(there);
                 assertEquals(entry, atCursor());
                 there = cursor.next();
             }
             assertFalse(there);
-            there = tree.last(root, cursor);
+            there = tree.seekLast(root, cursor);
             for (var entry : model.descendingMap().values()) {
                 assertTrue(there);
                 assertEquals(entry, atCursor());
@@ -112,11 +112,11 @@ class CountedTreeTest {
                     model.headMap(probe).size(), tree.rank(root, probe.first, probe.second, probe.item), "of " + probe);
             tree.find(root, probe.first, probe.second, probe.item, cursor);
             assertAt(all, model.headMap(probe).size());
-            tree.atLeast(root, probe.first, probe.second, cursor);
+            tree.seekAtLeast(root, probe.first, probe.second, cursor);
             assertAt(all, below);
-            tree.atMost(root, probe.first, probe.second, cursor);
+            tree.seekAtMost(root, probe.first, probe.second, cursor);
             assertAt(all, atMost - 1);
-            tree.atRank(root, rank, cursor);
+            tree.seekRank(root, rank, cursor);
             assertAt(all, rank);
         }
 
@@ -217,7 +217,7 @@ class CountedTreeTest {
     }
 
     @Test
-    void entriesAddedAtRandomFillTwoThirds() throws Exception {
+    void randomInsertsFillTwoThirdsOfEachBlock() throws Exception {
         var random = new SplittableRandom(Seed.get());
         Leaks.none(SLAB, () -> {
             var cache = SLAB.openCache();
