@@ -101,7 +101,7 @@ final class ClusterParts implements AutoCloseable {
         meetService = new ClusterMeetService(state, control, sentinels, peers, returningSlots, ownShard);
         readiness = new FailoverReadiness(state, peers, member::isSyncedWith, MonotonicClock.SYSTEM);
         slotOwnership = new SlotOwnership(
-                state, control, peers, returningSlots, keyspace, dispatch.keysInTransit::hasAnyIn, clock);
+                state, control, peers, returningSlots, keyspace, dispatch.keysInTransit::hasKeyInSlot, clock);
         slotMigrations = new SlotMigrations(
                 state,
                 keyspace,

@@ -73,7 +73,7 @@ final class DispatchParts implements AutoCloseable {
         keyspace.onLongLockHold(() -> longCommands.begin(false)::end);
         logs = new CommandLogs(clock, audit);
         monitors = new Monitors(clock, monitorOutputBytesMax);
-        evictions = new Evictions(state, keyspace, logs.latency);
+        evictions = new Evictions(state, keyspace, logs.latencyEvents);
         dispatchers = new Dispatchers(new DispatcherDependencies(
                 commands,
                 state,
@@ -97,7 +97,7 @@ final class DispatchParts implements AutoCloseable {
         // A virtual thread could wait for a carrier while the journal fills the memory.
         journal.file()
                 .setCongestionListener(
-                        () -> Thread.ofPlatform().name("slow disk").daemon().start(disk::update));
+                        () -> Thread.ofPlatform().name("slow disk").daemon().start(disk::onCongestionChanged));
     }
 
     /// Stops the worker threads, once the slow commands in progress have ended.

@@ -234,7 +234,7 @@ final class GracefulShutdown implements Shutdown {
             return switch (failover.run(now)) {
                 case DONE -> {
                     // Clients whose commands were held back get their replies before their connections end.
-                    pauses.awaitEnd(HELD_BACK_SECONDS, TimeUnit.SECONDS);
+                    pauses.awaitHandOverEnd(HELD_BACK_SECONDS, TimeUnit.SECONDS);
                     node.drain();
                     yield true;
                 }

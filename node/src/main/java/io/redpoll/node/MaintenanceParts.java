@@ -23,7 +23,7 @@ final class MaintenanceParts {
                 core.journal(),
                 core.clock(),
                 core.counters(),
-                dispatch.logs.latency,
+                dispatch.logs.latencyEvents,
                 observers.all,
                 dispatch.evictions,
                 MonotonicClock.SYSTEM);

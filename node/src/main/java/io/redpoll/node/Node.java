@@ -127,7 +127,7 @@ public final class Node implements AutoCloseable {
                 cluster,
                 this::server);
         var metrics =
-                new NodeMetrics(state, member, storage.journal, persistence.recovery(), dispatch.logs.slow, loops);
+                new NodeMetrics(state, member, storage.journal, persistence.recovery(), dispatch.logs.slowLog, loops);
         monitoring = new MonitoringParts(core, info.sections, health, metrics);
 
         var acl = new AclParts(core, peers, clients, cluster);

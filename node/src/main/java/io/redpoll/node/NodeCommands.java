@@ -100,8 +100,8 @@ final class NodeCommands {
                 new LolwutCommands("Redpoll " + Version.VERSION + ", Redis ver. " + Version.REDIS_VERSION),
                 new MonitorCommands(dispatch.monitors),
                 new SlowlogCommands(dispatch.logs),
-                new HotKeysCommands(dispatch.logs.hotKeys, state, core.clock()),
-                new LatencyCommands(dispatch.logs.latency, core.counters(), core.clock(), core.commands()),
+                new HotKeysCommands(dispatch.logs.hotKeySearch, state, core.clock()),
+                new LatencyCommands(dispatch.logs.latencyEvents, core.counters(), core.clock(), core.commands()),
                 new MemoryCommands(info.memory, keyspace, maintenance.defragmenter),
                 new DebugCommands(
                         () -> SecurityConfig.of(config).debugCommandAccess(),

@@ -63,7 +63,8 @@ final class PersistenceParts implements AutoCloseable {
                 storage.identity::shardId,
                 JournalDirectives.of(config),
                 () -> SnapshotConfig.of(config),
-                new TimedDisk(disk, dispatch.logs.latency, () -> journal.fsyncPolicy() == JournalConfig.Fsync.ALWAYS),
+                new TimedDisk(
+                        disk, dispatch.logs.latencyEvents, () -> journal.fsyncPolicy() == JournalConfig.Fsync.ALWAYS),
                 state,
                 keyspace,
                 journal,

@@ -425,7 +425,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         if (condition == null) {
             send.run();
         } else {
-            condition.whenMet(new ReplyGate.Waiter() {
+            condition.notifyWhenMet(new ReplyGate.Waiter() {
                 @Override
                 public void conditionMet() {
                     send.run();

@@ -122,7 +122,7 @@ final class CommandSender {
             case "publish" -> masters.getFirst().send(command.words());
             default -> {
                 var found = finder.find(requests, request);
-                if (found == Command.UNKNOWN || !found.accepts(command.count())) {
+                if (found == Command.UNKNOWN || !found.acceptsArgumentCount(command.count())) {
                     leftOut.add("commands that Redpoll does not have: " + name);
                 } else if (leftOut.affects(name)) {
                     leftOut.add("commands for skipped keys: " + name);
@@ -235,13 +235,13 @@ final class CommandSender {
     }
 
     private void onKeys(Command found) {
-        int slot = command.at(positions.at(0)).slot();
+        int slot = command.at(positions.positionOf(0)).slot();
         if (!slots.get(slot)) {
             return; // for instance, the master deletes its old copies of keys that another master has
         }
         boolean isWithinSlot = true;
         for (int i = 1; i < positions.count(); i++) {
-            isWithinSlot &= command.at(positions.at(i)).slot() == slot;
+            isWithinSlot &= command.at(positions.positionOf(i)).slot() == slot;
         }
         if (isWithinSlot || !target.isCluster()) {
             var master = masters.get(target.indexOf(slot));
@@ -252,12 +252,12 @@ final class CommandSender {
         switch (found.name) {
             case "del", "unlink" -> {
                 for (int i = 0; i < positions.count(); i++) {
-                    sendAlone("UNLINK", positions.at(i), 1);
+                    sendAlone("UNLINK", positions.positionOf(i), 1);
                 }
             }
             case "mset", "msetnx" -> { // a master sends MSETNX only if it has set the keys
                 for (int i = 0; i < positions.count(); i++) {
-                    sendAlone("SET", positions.at(i), 2);
+                    sendAlone("SET", positions.positionOf(i), 2);
                 }
             }
             default -> crossSlot.run(command.words(), positions);

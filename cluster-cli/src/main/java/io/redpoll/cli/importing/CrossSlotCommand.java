@@ -44,12 +44,12 @@ final class CrossSlotCommand {
     /// @param positions indexes of the keys among the words
     void run(byte[][] command, KeyPositions positions) {
         masters.forEach(Pipeline::await);
-        int destinationSlot = HashSlot.of(command[positions.at(0)]);
+        int destinationSlot = HashSlot.of(command[positions.positionOf(0)]);
         var destinationMaster = masters.get(target.indexOf(destinationSlot));
         Map<String, Copy> copies = new LinkedHashMap<>();
         var moved = command.clone();
         for (int i = 0; i < positions.count(); i++) {
-            var key = command[positions.at(i)];
+            var key = command[positions.positionOf(i)];
             if (HashSlot.of(key) == destinationSlot) {
                 continue;
             }
@@ -60,12 +60,12 @@ final class CrossSlotCommand {
                 copies.put(Arrays.toString(key), copy);
                 copy(master(key), key, destinationMaster, copy.name);
             }
-            copy.isWritten |= positions.access(i).changesData();
-            moved[positions.at(i)] = copy.name;
+            copy.isWritten |= positions.accessOf(i).changesData();
+            moved[positions.positionOf(i)] = copy.name;
         }
         destinationMaster.send(moved);
         for (int i = 0; i < positions.count(); i++) {
-            var key = command[positions.at(i)];
+            var key = command[positions.positionOf(i)];
             var copy = copies.remove(Arrays.toString(key));
             if (copy != null) {
                 if (copy.isWritten) {

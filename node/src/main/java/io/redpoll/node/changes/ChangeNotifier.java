@@ -16,21 +16,21 @@ import org.jspecify.annotations.Nullable;
 
 /// Reports the changes that one thread makes to all [KeyspaceObserver]s.
 ///
-/// The thread calls it under the key's slot lock, and calls [#endChanges()] before it releases the lock. The methods
-/// that every write may reach call the built-in observers by their fields, because the JIT cannot inline a loop over
-/// many classes.
+/// The thread calls it under the key's slot lock, and calls [#reportChangedKeys()] before it releases the lock. The
+/// methods that every write may reach call the built-in observers by their fields, because the JIT cannot inline a
+/// loop over many classes.
 public final class ChangeNotifier {
     private final Keyspace keyspace;
     private final Counters counters;
     private final Watches watches;
     private final Tracking tracking;
     private final Notifications notifications;
-    private final TrackingObserver caches;
-    private final NotificationObserver subscribers;
+    private final TrackingObserver trackingObserver;
+    private final NotificationObserver notificationObserver;
     private final KeyspaceObserver blockedClients;
-    private final KeyspaceObserver[] registered;
-    private final boolean hasRegistered;
-    private final KeyspaceObserver[] all;
+    private final KeyspaceObserver[] registeredObservers;
+    private final boolean hasRegisteredObservers;
+    private final KeyspaceObserver[] allObservers;
     private final ChangedKeys changedKeys = new ChangedKeys();
 
     /// Separate from the command's access, so that observers do not disturb its counts. Created at the first use.
@@ -43,28 +43,33 @@ public final class ChangeNotifier {
             Tracking tracking,
             Notifications notifications,
             KeyspaceObserver blockedClients,
-            List<KeyspaceObserver> registered) {
+            List<KeyspaceObserver> registeredObservers) {
         this.keyspace = keyspace;
         this.counters = counters;
         this.watches = watches;
         this.tracking = tracking;
         this.notifications = notifications;
-        this.caches = new TrackingObserver(tracking);
-        this.subscribers = new NotificationObserver(notifications);
+        this.trackingObserver = new TrackingObserver(tracking);
+        this.notificationObserver = new NotificationObserver(notifications);
         this.blockedClients = blockedClients;
-        this.registered = registered.toArray(KeyspaceObserver[]::new);
-        this.hasRegistered = !registered.isEmpty();
-        this.all = Stream.concat(Stream.of(watches, caches, subscribers, blockedClients), registered.stream())
+        this.registeredObservers = registeredObservers.toArray(KeyspaceObserver[]::new);
+        this.hasRegisteredObservers = !registeredObservers.isEmpty();
+        this.allObservers = Stream.concat(
+                        Stream.of(watches, trackingObserver, notificationObserver, blockedClients),
+                        registeredObservers.stream())
                 .toArray(KeyspaceObserver[]::new);
     }
 
     /// Whether the next command must report its writes and events. The caller checks for blocked clients itself.
-    public boolean isNeeded() {
-        return watches.isActive() || notifications.isOn() || tracking.isOn() || (hasRegistered && needsValues());
+    public boolean isAnyObserverActive() {
+        return watches.isActive()
+                || notifications.isOn()
+                || tracking.isOn()
+                || (hasRegisteredObservers && isRegisteredObserverActive());
     }
 
-    private boolean needsValues() {
-        for (var observer : registered) {
+    private boolean isRegisteredObserverActive() {
+        for (var observer : registeredObservers) {
             if (observer.isActive()) {
                 return true;
             }
@@ -73,36 +78,36 @@ public final class ChangeNotifier {
     }
 
     /// Sets whether the next changes are those of a blocking command, which cannot move to a worker thread.
-    public void blocking(boolean isBlocking) {
-        subscribers.blocking(isBlocking);
+    public void setBlockingCommand(boolean isBlocking) {
+        notificationObserver.setBlockingCommand(isBlocking);
     }
 
     /// See [KeyspaceObserver#onWrite].
     public void onWrite(int database, Slice key, Event event) {
         watches.onWrite(database, key, event);
-        caches.onWrite(database, key, event);
-        subscribers.onWrite(database, key, event);
+        trackingObserver.onWrite(database, key, event);
+        notificationObserver.onWrite(database, key, event);
         blockedClients.onWrite(database, key, event);
-        for (var observer : registered) {
+        for (var observer : registeredObservers) {
             observer.onWrite(database, key, event);
         }
-        noteChanged(database, key);
+        recordChangedKey(database, key);
     }
 
     /// See [KeyspaceObserver#onEvent]. Of the built-in observers, only notifications use it.
     public void onEvent(int database, Slice key, Event event) {
-        subscribers.onEvent(database, key, event);
-        for (var observer : registered) {
+        notificationObserver.onEvent(database, key, event);
+        for (var observer : registeredObservers) {
             observer.onEvent(database, key, event);
         }
     }
 
     /// See [KeyspaceObserver#onSilentWrite].
     public void onSilentWrite(int database, Slice key) {
-        for (var observer : all) {
+        for (var observer : allObservers) {
             observer.onSilentWrite(database, key);
         }
-        noteChanged(database, key);
+        recordChangedKey(database, key);
     }
 
     /// Counts and reports an expired or evicted key.
@@ -113,10 +118,10 @@ public final class ChangeNotifier {
             counters.evictedKeys.increment();
         }
         watches.beforeRemoval(database, key, cause);
-        caches.beforeRemoval(database, key, cause);
-        subscribers.beforeRemoval(database, key, cause);
+        trackingObserver.beforeRemoval(database, key, cause);
+        notificationObserver.beforeRemoval(database, key, cause);
         blockedClients.beforeRemoval(database, key, cause);
-        for (var observer : registered) {
+        for (var observer : registeredObservers) {
             observer.beforeRemoval(database, key, cause);
             observer.keyRemoved(database, key);
         }
@@ -127,32 +132,32 @@ public final class ChangeNotifier {
     /// @param removesKey whether these are its last fields
     public void beforeFieldExpiry(int database, Slice key, int count, boolean removesKey) {
         counters.expiredSubkeys.add(count);
-        for (var observer : all) {
+        for (var observer : allObservers) {
             observer.beforeFieldExpiry(database, key, removesKey);
         }
-        noteChanged(database, key);
+        recordChangedKey(database, key);
     }
 
-    /// Notes a key for [#endChanges()]. Callers need it only for a change that has no event.
-    public void noteChanged(int database, Slice key) {
-        if (hasRegistered && needsValues()) {
+    /// Notes a key for [#reportChangedKeys()]. Callers need it only for a change that has no event.
+    public void recordChangedKey(int database, Slice key) {
+        if (hasRegisteredObservers && isRegisteredObserverActive()) {
             changedKeys.add(database, key);
         }
     }
 
     /// Reports the new state of the changed keys. Called after each command, while its slots are still locked.
-    public void endChanges() {
-        if (hasRegistered && !changedKeys.isEmpty()) {
-            changedKeys.drain(this::reportState);
+    public void reportChangedKeys() {
+        if (hasRegisteredObservers && !changedKeys.isEmpty()) {
+            changedKeys.drain(this::reportKeyState);
         }
     }
 
-    private void reportState(Slice key, int database) {
+    private void reportKeyState(Slice key, int database) {
         assert keyspace.locks().isLocked(key.slot()) : "a change is reported after its slot was unlocked";
         var access = reader();
         access.begin(database, Access.BEFORE_ANY_EXPIRY);
         boolean exists = access.keys().exists(key);
-        for (var observer : registered) {
+        for (var observer : registeredObservers) {
             if (exists) {
                 observer.keyChanged(database, key, access);
             } else {
@@ -173,43 +178,43 @@ public final class ChangeNotifier {
 
     /// Empties a database, or [Keyspace#ALL_DATABASES] of them, and reports it. The caller holds all locks.
     ///
-    /// @param exists tests whether a key exists in a database, at the time of the command
-    public void flush(int database, BiPredicate<Integer, Slice> exists) {
-        for (var observer : all) {
-            observer.beforeFlush(database, exists);
+    /// @param keyExists tests whether a key exists in a database, at the time of the command
+    public void flush(int database, BiPredicate<Integer, Slice> keyExists) {
+        for (var observer : allObservers) {
+            observer.beforeFlush(database, keyExists);
         }
         keyspace.flushLocked(database);
-        for (var observer : all) {
+        for (var observer : allObservers) {
             observer.databaseEmptied(database);
         }
     }
 
     /// Swaps two databases, and reports it. The caller holds all locks.
     ///
-    /// @param exists see [#flush]
-    public void swap(int one, int other, BiPredicate<Integer, Slice> exists) {
-        for (var observer : all) {
-            observer.beforeSwap(one, other, exists);
+    /// @param keyExists see [#flush]
+    public void swapDatabases(int one, int other, BiPredicate<Integer, Slice> keyExists) {
+        for (var observer : allObservers) {
+            observer.beforeSwap(one, other, keyExists);
         }
         keyspace.swapDatabasesLocked(one, other);
-        for (var observer : all) {
+        for (var observer : allObservers) {
             observer.databasesSwapped(one, other);
         }
     }
 
-    void dataReplaced() {
-        for (var observer : all) {
+    void reportDataReplaced() {
+        for (var observer : allObservers) {
             observer.dataReplaced();
         }
     }
 
     public Invalidator invalidator() {
-        return caches.invalidator();
+        return trackingObserver.invalidator();
     }
 
     /// Frees its buffers, when no further change will be reported.
     public void release() {
-        subscribers.release();
+        notificationObserver.release();
         if (reader != null) {
             reader.close();
         }

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 final class ChangedKeys {
     private static final int HEADER_BYTES = 2 * Integer.BYTES;
 
-    private final Slice name = new Slice();
+    private final Slice nameSlice = new Slice();
 
     /// Null if there are no keys.
     private @Nullable ByteBuf entries;
 
-    private int lastOffset;
+    private int lastEntryOffset;
 
     /// Adds a key, unless it is the same as the last one.
     void add(int database, Slice key) {
@@ -27,11 +27,11 @@ final class ChangedKeys {
         if (buffer == null) {
             buffer = ByteBufAllocator.DEFAULT.directBuffer();
             entries = buffer;
-        } else if (buffer.getInt(lastOffset) == database
-                && nameAt(buffer, lastOffset).sameAs(key)) {
+        } else if (buffer.getInt(lastEntryOffset) == database
+                && nameAt(buffer, lastEntryOffset).sameAs(key)) {
             return;
         }
-        lastOffset = buffer.writerIndex();
+        lastEntryOffset = buffer.writerIndex();
         buffer.writeInt(database).writeInt(key.length()).ensureWritable(key.length());
         Memory.copy(key.address(), buffer.memoryAddress() + buffer.writerIndex(), key.length());
         buffer.writerIndex(buffer.writerIndex() + key.length());
@@ -58,7 +58,7 @@ final class ChangedKeys {
     }
 
     private Slice nameAt(ByteBuf buffer, int offset) {
-        return name.point(buffer.memoryAddress() + offset + HEADER_BYTES, lengthAt(buffer, offset));
+        return nameSlice.point(buffer.memoryAddress() + offset + HEADER_BYTES, lengthAt(buffer, offset));
     }
 
     private static int lengthAt(ByteBuf buffer, int offset) {

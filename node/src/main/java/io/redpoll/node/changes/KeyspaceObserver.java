@@ -71,11 +71,11 @@ public interface KeyspaceObserver {
     /// Called before FLUSHDB or FLUSHALL.
     ///
     /// @param database a number, or [Keyspace#ALL_DATABASES]
-    /// @param exists tests whether a key exists in a database
-    default void beforeFlush(int database, BiPredicate<Integer, Slice> exists) {}
+    /// @param keyExists tests whether a key exists in a database
+    default void beforeFlush(int database, BiPredicate<Integer, Slice> keyExists) {}
 
     /// Called before SWAPDB.
     ///
-    /// @param exists tests whether a key exists in a database
-    default void beforeSwap(int one, int other, BiPredicate<Integer, Slice> exists) {}
+    /// @param keyExists tests whether a key exists in a database
+    default void beforeSwap(int one, int other, BiPredicate<Integer, Slice> keyExists) {}
 }

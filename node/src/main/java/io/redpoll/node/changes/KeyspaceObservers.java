@@ -19,7 +19,7 @@ public final class KeyspaceObservers {
     private final Tracking tracking;
     private final Notifications notifications;
     private final KeyspaceObserver blockedClients;
-    private final List<KeyspaceObserver> registered;
+    private final List<KeyspaceObserver> registeredObservers;
 
     /// @param keyspace the one that clients use. Another one is reported only when it replaces this one's content
     /// @param blockedClients lets the event loops of blocked clients serve them
@@ -29,13 +29,13 @@ public final class KeyspaceObservers {
             Tracking tracking,
             Notifications notifications,
             KeyspaceObserver blockedClients,
-            List<KeyspaceObserver> registered) {
+            List<KeyspaceObserver> registeredObservers) {
         this.keyspace = keyspace;
         this.counters = counters;
         this.tracking = tracking;
         this.notifications = notifications;
         this.blockedClients = blockedClients;
-        this.registered = List.copyOf(registered);
+        this.registeredObservers = List.copyOf(registeredObservers);
         keyspace.onLoad(this::reportLoad);
     }
 
@@ -56,7 +56,7 @@ public final class KeyspaceObservers {
     ///
     /// @param readyKeys collects the keys of these clients
     public ChangeNotifier newNotifier(KeyspaceObserver readyKeys) {
-        return new ChangeNotifier(keyspace, counters, watches, tracking, notifications, readyKeys, registered);
+        return new ChangeNotifier(keyspace, counters, watches, tracking, notifications, readyKeys, registeredObservers);
     }
 
     /// Like [#newNotifier()], for the replay of a file. Registered observers get only its result, as loaded keys.
@@ -66,10 +66,10 @@ public final class KeyspaceObservers {
 
     /// Reports a full resynchronization or a rollback: transactions that watch a key fail, clients' caches become
     /// invalid, and the commands of blocked clients are retried. The caller holds no slot lock.
-    public void dataReplaced() {
+    public void reportDataReplaced() {
         var notifier = newNotifier();
         try {
-            notifier.dataReplaced();
+            notifier.reportDataReplaced();
         } finally {
             notifier.release();
         }
@@ -77,7 +77,7 @@ public final class KeyspaceObservers {
 
     /// Reports the whole content as new. All slots are locked.
     private void reportLoad() {
-        for (var observer : registered) {
+        for (var observer : registeredObservers) {
             observer.databaseEmptied(Keyspace.ALL_DATABASES);
             if (observer.isActive()) {
                 reportAllKeys(observer);

@@ -10,16 +10,16 @@ import io.redpoll.platform.bytes.Slice;
 final class NotificationObserver implements KeyspaceObserver {
     private final Notifications notifications;
     private final Notifier notifier;
-    private boolean isBlocking;
+    private boolean isBlockingCommand;
 
     NotificationObserver(Notifications notifications) {
         this.notifications = notifications;
         this.notifier = new Notifier(notifications);
     }
 
-    /// See [ChangeNotifier#blocking(boolean)].
-    void blocking(boolean isBlocking) {
-        this.isBlocking = isBlocking;
+    /// See [ChangeNotifier#setBlockingCommand(boolean)].
+    void setBlockingCommand(boolean isBlocking) {
+        this.isBlockingCommand = isBlocking;
     }
 
     @Override
@@ -35,7 +35,7 @@ final class NotificationObserver implements KeyspaceObserver {
     @Override
     public void onEvent(int database, Slice key, Event event) {
         if (isActive()) {
-            notifier.tell(database, key, event, /* isExpected= */ !isBlocking);
+            notifier.tell(database, key, event, /* isExpected= */ !isBlockingCommand);
         }
     }
 

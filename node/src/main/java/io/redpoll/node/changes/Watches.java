@@ -47,7 +47,7 @@ public final class Watches implements KeyspaceObserver {
         return isActive;
     }
 
-    private void reassess() {
+    private void updateIsActive() {
         isActive = !transactionsOfKey.isEmpty();
     }
 
@@ -57,17 +57,17 @@ public final class Watches implements KeyspaceObserver {
     public synchronized void watch(Transaction transaction, int db, Slice key) {
         var watched = NamedKey.of(db, key);
         var watching = transactionsOfKey.get(watched);
-        if (transaction.isTouched() || (watching != null && watching.contains(transaction))) {
+        if (transaction.isWatchedKeyTouched() || (watching != null && watching.contains(transaction))) {
             return;
         }
-        transaction.session().hold(heapBytes(watched));
+        transaction.session().chargeHeap(heapBytes(watched));
         transactionsOfKey
                 .computeIfAbsent(watched, none -> new ShrinkingSet<>(HashSet::new))
                 .add(transaction);
         var keys = keysOfTransaction.computeIfAbsent(transaction, none -> new ArrayList<>());
         keys.add(watched);
-        transaction.watched(keys.size());
-        reassess();
+        transaction.setWatchedKeyCount(keys.size());
+        updateIsActive();
     }
 
     /// The name counts twice, because the map keeps the copy of the first watcher, which may have left.
@@ -77,83 +77,83 @@ public final class Watches implements KeyspaceObserver {
 
     public synchronized void unwatch(Transaction transaction) {
         var keys = keysOfTransaction.remove(transaction);
-        transaction.watched(0);
+        transaction.setWatchedKeyCount(0);
         if (keys == null) {
             return;
         }
         long heapBytes = 0;
         for (var key : keys) {
             heapBytes += heapBytes(key);
-            remove(transaction, key);
+            removeWatch(transaction, key);
         }
-        transaction.session().hold(-heapBytes);
+        transaction.session().chargeHeap(-heapBytes);
     }
 
-    private void remove(Transaction transaction, NamedKey key) {
+    private void removeWatch(Transaction transaction, NamedKey key) {
         var watching = transactionsOfKey.get(key);
         if (watching != null && watching.remove(transaction) && watching.isEmpty()) {
             transactionsOfKey.remove(key);
-            reassess();
+            updateIsActive();
         }
     }
 
     /// Number of keys that at least one client watches.
-    public synchronized int keys() {
+    public synchronized int watchedKeyCount() {
         return transactionsOfKey.size();
     }
 
     @Override
     public void onWrite(int database, Slice key, Event event) {
-        touch(database, key, _ -> true);
+        touchWatchers(database, key, _ -> true);
     }
 
     @Override
     public void onSilentWrite(int database, Slice key) {
-        touch(database, key, Watches::isOfMigrate);
+        touchWatchers(database, key, Watches::isMigrateTransaction);
     }
 
     @Override
     public void beforeRemoval(int database, Slice key, Removal cause) {
-        touch(database, key, _ -> true);
+        touchWatchers(database, key, _ -> true);
     }
 
     @Override
     public void beforeFieldExpiry(int database, Slice key, boolean removesKey) {
-        touch(database, key, transaction -> !isOfMigrate(transaction));
+        touchWatchers(database, key, transaction -> !isMigrateTransaction(transaction));
     }
 
-    private static boolean isOfMigrate(Transaction transaction) {
+    private static boolean isMigrateTransaction(Transaction transaction) {
         return transaction.session().caller() == Caller.INTERNAL;
     }
 
     /// Marks the transactions that watch a changed key, so that EXEC does nothing.
-    private void touch(int db, Slice key, Predicate<Transaction> isConcerned) {
+    private void touchWatchers(int db, Slice key, Predicate<Transaction> isAffected) {
         if (isActive) {
-            touchWatched(db, key, isConcerned);
+            touchWatchersOfKey(db, key, isAffected);
         }
     }
 
-    private synchronized void touchWatched(int db, Slice key, Predicate<Transaction> isConcerned) {
+    private synchronized void touchWatchersOfKey(int db, Slice key, Predicate<Transaction> isAffected) {
         if (key.length() > Slice.TEXT_BYTES_MAX) {
             return; // too long to be watched
         }
         var changed = NamedKey.of(db, key);
         var watching = transactionsOfKey.get(changed);
         if (watching != null) {
-            for (var transaction : watching.stream().filter(isConcerned).toList()) {
-                transaction.touch();
-                remove(transaction, changed);
+            for (var transaction : watching.stream().filter(isAffected).toList()) {
+                transaction.markWatchedKeyTouched();
+                removeWatch(transaction, changed);
             }
         }
     }
 
     /// Whether a transaction watches a key for which the condition is true.
-    public synchronized boolean isAny(Transaction transaction, BiPredicate<Integer, Slice> condition) {
+    public synchronized boolean anyWatchedKeyMatches(Transaction transaction, BiPredicate<Integer, Slice> condition) {
         return keysOfTransaction.getOrDefault(transaction, List.of()).stream()
                 .anyMatch(watched -> condition.test(watched.db, nameBytes.of(watched.name)));
     }
 
-    public synchronized void forEachSlot(Transaction transaction, IntConsumer action) {
+    public synchronized void forEachWatchedSlot(Transaction transaction, IntConsumer action) {
         for (var watched : keysOfTransaction.getOrDefault(transaction, List.of())) {
             action.accept(nameBytes.of(watched.name).slot());
         }
@@ -163,7 +163,8 @@ public final class Watches implements KeyspaceObserver {
     @Override
     public void beforeFlush(int database, BiPredicate<Integer, Slice> exists) {
         if (isActive) {
-            touchWhere((db, key) -> (database == Keyspace.ALL_DATABASES || db == database) && exists.test(db, key));
+            touchWatchersIf(
+                    (db, key) -> (database == Keyspace.ALL_DATABASES || db == database) && exists.test(db, key));
         }
     }
 
@@ -171,28 +172,29 @@ public final class Watches implements KeyspaceObserver {
     @Override
     public void beforeSwap(int one, int other, BiPredicate<Integer, Slice> exists) {
         if (isActive) {
-            touchWhere((db, key) -> (db == one || db == other) && (exists.test(one, key) || exists.test(other, key)));
+            touchWatchersIf(
+                    (db, key) -> (db == one || db == other) && (exists.test(one, key) || exists.test(other, key)));
         }
     }
 
     @Override
     public void dataReplaced() {
-        touchWhere((_, _) -> true);
+        touchWatchersIf((_, _) -> true);
     }
 
     /// Called before many keys change at once: marks the transactions that watch one of them, so that EXEC does
     /// nothing.
     ///
     /// @param isChanged whether a key of a database will change
-    private synchronized void touchWhere(BiPredicate<Integer, Slice> isChanged) {
+    private synchronized void touchWatchersIf(BiPredicate<Integer, Slice> isChanged) {
         transactionsOfKey.entrySet().removeIf(entry -> {
             var watched = entry.getKey();
             boolean isTouched = isChanged.test(watched.db, nameBytes.of(watched.name));
             if (isTouched) {
-                entry.getValue().forEach(Transaction::touch);
+                entry.getValue().forEach(Transaction::markWatchedKeyTouched);
             }
             return isTouched;
         });
-        reassess();
+        updateIsActive();
     }
 }

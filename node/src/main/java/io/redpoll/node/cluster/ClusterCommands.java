@@ -1,12 +1,12 @@
 package io.redpoll.node.cluster;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.STALE;
-import static io.redpoll.node.error.CommandException.NO_CLUSTER;
+import static io.redpoll.node.error.CommandException.CLUSTER_DISABLED;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
@@ -52,15 +52,15 @@ public final class ClusterCommands implements Family {
 
     private SlotMap slots() {
         if (!state.isClusterEnabled()) {
-            throw NO_CLUSTER;
+            throw CLUSTER_DISABLED;
         }
         return state.slots();
     }
 
-    final Command cluster = holds("cluster")
+    final Command cluster = holdsSubcommands("cluster")
             .does("Commands about the cluster.")
             .since("3.0.0", "Depends on the subcommand")
-            .only();
+            .asContainer();
 
     final Command clusterHelp = runs("cluster|help", LOADING, STALE)
             .does("Explains the subcommands.")
@@ -152,8 +152,8 @@ public final class ClusterCommands implements Family {
         }
         int max = (int) Math.min(requested, Integer.MAX_VALUE);
         int mark = call.reply().size();
-        call.expect(Math.min(max, keyspace.size(KEY_COUNT_DB, slot)));
-        call.control().withSlot(call, slot, () -> {
+        call.expectWork(Math.min(max, keyspace.size(KEY_COUNT_DB, slot)));
+        call.control().runWithSlotLocked(call, slot, () -> {
             int shown = call.keys()
                     .visitKeysInSlot(slot, max, (key, type) -> call.reply().bulk(key));
             call.reply().insertArrayHeader(mark, shown);
@@ -393,13 +393,13 @@ public final class ClusterCommands implements Family {
     final Command readonly = runs("readonly", FAST, LOADING, STALE)
             .does("Allows this connection to read from a replica.")
             .since("3.0.0", "O(1)")
-            .also(Category.CONNECTION)
+            .extraCategories(Category.CONNECTION)
             .by(this::readonly);
 
     /// Replies with OK.
     void readonly(Call call) {
         requireRedirects(call);
-        call.session().options().readonly(true);
+        call.session().options().setReadonly(true);
         call.reply().ok();
     }
 
@@ -414,26 +414,26 @@ public final class ClusterCommands implements Family {
     final Command readwrite = runs("readwrite", FAST, LOADING, STALE)
             .does("Redirects reads of this connection to the master again.")
             .since("3.0.0", "O(1)")
-            .also(Category.CONNECTION)
+            .extraCategories(Category.CONNECTION)
             .by(this::readwrite);
 
     /// Replies with OK.
     void readwrite(Call call) {
         requireRedirects(call);
-        call.session().options().readonly(false);
+        call.session().options().setReadonly(false);
         call.reply().ok();
     }
 
     final Command asking = runs("asking", FAST)
             .does("Allows the next command to use a slot that is being imported.")
             .since("3.0.0", "O(1)")
-            .also(Category.CONNECTION)
+            .extraCategories(Category.CONNECTION)
             .by(this::asking);
 
     /// Replies with OK.
     void asking(Call call) {
         slots();
-        call.session().options().asking(true);
+        call.session().options().setAsking(true);
         call.reply().ok();
     }
 }

@@ -6,7 +6,7 @@ import static io.redpoll.node.command.Flag.CHANGES_CLUSTER;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.NO_ASYNC_LOADING;
 import static io.redpoll.node.command.Flag.STALE;
-import static io.redpoll.node.error.CommandException.NO_CLUSTER;
+import static io.redpoll.node.error.CommandException.CLUSTER_DISABLED;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -72,7 +72,7 @@ public final class SlotCommands implements Family {
     /// move if the owner has no key left in the slot, no matter which node receives the command.
     void setslot(Call call) {
         var slots = slots();
-        int slot = Call.slot(call.at(2));
+        int slot = Call.parseSlot(call.at(2));
         if (!slots.isMaster()) {
             throw CommandException.error("You can use SETSLOT only with masters.");
         }
@@ -137,8 +137,8 @@ public final class SlotCommands implements Family {
         var slots = slots();
         var figures = figures();
         if (call.at(2).is("SLOTSRANGE") && call.count() == 5) {
-            int first = Call.slot(call.at(3));
-            int last = Call.slot(call.at(4));
+            int first = Call.parseSlot(call.at(3));
+            int last = Call.parseSlot(call.at(4));
             if (first > last) {
                 throw CommandException.error("Start slot number " + first + " is greater than end slot number " + last);
             }
@@ -228,7 +228,7 @@ public final class SlotCommands implements Family {
 
     private SlotMap slots() {
         if (!state.isClusterEnabled()) {
-            throw NO_CLUSTER;
+            throw CLUSTER_DISABLED;
         }
         return state.slots();
     }

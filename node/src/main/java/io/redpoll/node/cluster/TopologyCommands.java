@@ -5,7 +5,7 @@ import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.CHANGES_CLUSTER;
 import static io.redpoll.node.command.Flag.NO_ASYNC_LOADING;
 import static io.redpoll.node.command.Flag.STALE;
-import static io.redpoll.node.error.CommandException.NO_CLUSTER;
+import static io.redpoll.node.error.CommandException.CLUSTER_DISABLED;
 import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
@@ -165,7 +165,7 @@ public final class TopologyCommands implements Family {
         var slots = new ArrayList<SlotRange>();
         var seen = new boolean[HashSlot.COUNT];
         for (int i = 2; i < call.count(); i++) {
-            int slot = Call.slot(call.at(i));
+            int slot = Call.parseSlot(call.at(i));
             requireOnce(seen, slot, slot);
             slots.add(SlotRanges.range(slot, slot));
         }
@@ -179,8 +179,8 @@ public final class TopologyCommands implements Family {
         var slots = new ArrayList<SlotRange>();
         var seen = new boolean[HashSlot.COUNT];
         for (int i = 2; i < call.count(); i += 2) {
-            int first = Call.slot(call.at(i));
-            int last = Call.slot(call.at(i + 1));
+            int first = Call.parseSlot(call.at(i));
+            int last = Call.parseSlot(call.at(i + 1));
             if (first > last) {
                 throw CommandException.error("start slot number " + first + " is greater than end slot number " + last);
             }
@@ -367,7 +367,7 @@ public final class TopologyCommands implements Family {
 
     private void requireCluster() {
         if (!state.isClusterEnabled()) {
-            throw NO_CLUSTER;
+            throw CLUSTER_DISABLED;
         }
     }
 

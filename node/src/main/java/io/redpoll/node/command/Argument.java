@@ -20,7 +20,7 @@ record Argument(
         return new Argument(name, type, null, false, false, false, List.of());
     }
 
-    static Argument word(String token) {
+    static Argument pureToken(String token) {
         return plain(Ascii.toLowerCase(token), ArgumentType.PURE_TOKEN).withKeyword(token);
     }
 
@@ -35,14 +35,14 @@ record Argument(
         return new Argument(name, type, token, isOptional, isMultiple, repeatsToken, parts);
     }
 
-    Argument optional() {
+    Argument asOptional() {
         return new Argument(name, type, token, true, isMultiple, repeatsToken, parts);
     }
 
     /// A copy of this argument that may be repeated.
     ///
     /// @param repeatsToken whether the keyword is repeated before each occurrence
-    Argument multiple(boolean repeatsToken) {
+    Argument asMultiple(boolean repeatsToken) {
         return new Argument(name, type, token, isOptional, true, repeatsToken, parts);
     }
 
@@ -56,22 +56,24 @@ record Argument(
         return switch (type) {
             case PURE_TOKEN -> 1;
             case ONEOF ->
-                word() + parts.stream().mapToInt(Argument::wordsMin).min().orElse(0);
-            case BLOCK -> word() + parts.stream().mapToInt(Argument::wordsMin).sum();
-            default -> word() + 1;
+                keywordCount()
+                        + parts.stream().mapToInt(Argument::wordsMin).min().orElse(0);
+            case BLOCK ->
+                keywordCount() + parts.stream().mapToInt(Argument::wordsMin).sum();
+            default -> keywordCount() + 1;
         };
     }
 
-    private int word() {
+    private int keywordCount() {
         return token == null ? 0 : 1;
     }
 
     /// Whether it always takes the same number of words.
-    boolean isFixed() {
+    boolean hasFixedWordCount() {
         if (isOptional || isMultiple) {
             return false;
         }
-        return parts.stream().allMatch(Argument::isFixed)
+        return parts.stream().allMatch(Argument::hasFixedWordCount)
                 && (type != ArgumentType.ONEOF
                         || parts.stream()
                                         .mapToInt(Argument::wordsMin)
@@ -80,7 +82,7 @@ record Argument(
                                 <= 1);
     }
 
-    boolean holdsKey() {
-        return type == ArgumentType.KEY || parts.stream().anyMatch(Argument::holdsKey);
+    boolean containsKey() {
+        return type == ArgumentType.KEY || parts.stream().anyMatch(Argument::containsKey);
     }
 }

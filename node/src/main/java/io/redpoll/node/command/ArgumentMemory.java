@@ -26,12 +26,12 @@ public final class ArgumentMemory {
             return; // MIGRATE must delete the keys that it has sent
         }
         var memory = call.memory();
-        long overhead = (long) CommandMemory.ARGUMENT_BYTES * call.count();
+        long overhead = (long) CommandMemory.BYTES_PER_ARGUMENT * call.count();
         memory.reserveHeap(overhead);
         if (call.command().isWrite) {
-            long bytes = requestBytes > 0 ? requestBytes : call.bytesFrom(0);
-            memory.requireShortRecord(bytes);
-            if (bytes > KEY_BYTES_MAX && call.command().mayAddData && !call.mustRun()) {
+            long bytes = requestBytes > 0 ? requestBytes : call.argumentBytesFrom(0);
+            memory.requireFitsInRecord(bytes);
+            if (bytes > KEY_BYTES_MAX && call.command().mayAddData && !call.cannotBeRefused()) {
                 requireShortKeys(call);
             }
             memory.reserve(
@@ -42,11 +42,12 @@ public final class ArgumentMemory {
     }
 
     private static void requireShortKeys(Call call) {
-        var positions = call.positions();
+        var positions = call.keyPositions();
         call.command().findKeys(call, positions);
         for (int i = 0; i < positions.count(); i++) {
-            if (positions.access(i).addsData() && call.at(positions.at(i)).length() > KEY_BYTES_MAX) {
-                throw CommandException.NEEDS_TOO_MUCH;
+            if (positions.accessOf(i).addsData()
+                    && call.at(positions.positionOf(i)).length() > KEY_BYTES_MAX) {
+                throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
         }
     }

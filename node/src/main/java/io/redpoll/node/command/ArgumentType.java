@@ -15,7 +15,7 @@ enum ArgumentType {
     BLOCK;
 
     /// As COMMAND DOCS spells it.
-    String word() {
+    String protocolName() {
         return Ascii.toLowerCase(name()).replace('_', '-');
     }
 }

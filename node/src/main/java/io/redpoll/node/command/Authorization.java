@@ -21,9 +21,9 @@ public final class Authorization {
 
     /// A user whose rules decide about each call. Any other user must be [unrestricted][User#isUnrestricted()].
     public interface UserWithRules extends User {
-        /// See [Authorization#refusal(Call, Context)].
+        /// See [Authorization#permissionError(Call, Context)].
         @Nullable
-        CommandException refusal(Call call, Context context);
+        CommandException permissionError(Call call, Context context);
 
         /// See [Authorization#mayRun(Call)].
         boolean mayRun(Call call);
@@ -36,12 +36,12 @@ public final class Authorization {
 
     /// Why the user may not run a command with these arguments; null if the user may. A refusal is noted in the ACL
     /// log.
-    public static @Nullable CommandException refusal(Call call, Context context) {
+    public static @Nullable CommandException permissionError(Call call, Context context) {
         var user = call.session().user();
         if (user.isUnrestricted()) {
             return null;
         }
-        return user instanceof UserWithRules rules ? rules.refusal(call, context) : CommandException.INTERNAL;
+        return user instanceof UserWithRules rules ? rules.permissionError(call, context) : CommandException.INTERNAL;
     }
 
     /// Whether the user may run a command with these arguments. A refusal is not logged.

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /// What a blocking command waits for: a value at one of its keys.
 ///
-/// @param firstKey position among the call's arguments of the first key that is waited for
-/// @param lastKey position of the last such key; all arguments between them are keys
-/// @param type the type of value that is needed, one of [io.redpoll.node.store.Type]; the wait continues if the key
-///     gets another type
+/// @param firstKeyIndex position among the call's arguments of the first key that is waited for
+/// @param lastKeyIndex position of the last such key; all arguments between them are keys
+/// @param valueType the type of value that is needed, one of [io.redpoll.node.store.Type]; the wait continues if the
+///     key gets another type
 /// @param timeoutMs when to reply with nil; 0 for no timeout
 /// @param failsWithoutKey whether `retry` also runs, and throws an error, if one of the keys is deleted or gets another
 ///     type; otherwise the wait continues
@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 ///     retry now; null to retry only after a change
 /// @param retry runs the command again, each time that one of the keys was changed and has the type
 public record AwaitedKeys(
-        int firstKey,
-        int lastKey,
-        int type,
+        int firstKeyIndex,
+        int lastKeyIndex,
+        int valueType,
         long timeoutMs,
         boolean failsWithoutKey,
         @Nullable LongSupplier nextRetryMs,
@@ -38,11 +38,11 @@ public record AwaitedKeys(
         /// @param key the key that may be ready
         /// @return false if it found nothing, and neither changed data nor replied: the wait continues
         /// @throws CommandException with the error that ends the wait
-        boolean on(Call call, Slice key);
+        boolean tryServe(Call call, Slice key);
     }
 
     /// For a command that is retried only when one of its keys has changed and has the right type.
-    public AwaitedKeys(int firstKey, int lastKey, int type, long timeoutMs, Retry retry) {
-        this(firstKey, lastKey, type, timeoutMs, false, null, retry);
+    public AwaitedKeys(int firstKeyIndex, int lastKeyIndex, int valueType, long timeoutMs, Retry retry) {
+        this(firstKeyIndex, lastKeyIndex, valueType, timeoutMs, false, null, retry);
     }
 }

@@ -14,10 +14,10 @@ public final class BackgroundWork {
 
     private static final HeapAccount HEAP = HeapBudget.COMMANDS.openAccount(HeapBudget.COMMANDS.bytesMax() / 8);
 
-    private final long bytes;
+    private final long chargedBytes;
 
-    private BackgroundWork(long bytes) {
-        this.bytes = bytes;
+    private BackgroundWork(long chargedBytes) {
+        this.chargedBytes = chargedBytes;
     }
 
     /// Admits work while the account is below its limit. So one large command always fits, and commands that fill the
@@ -30,13 +30,13 @@ public final class BackgroundWork {
             throw CommandException.error("too many administrative commands are in progress, try again later");
         }
         var work = new BackgroundWork(TASK_BYTES + dataBytes);
-        HEAP.charge(work.bytes);
+        HEAP.charge(work.chargedBytes);
         return work;
     }
 
     /// Must be called once.
     public void end() {
-        HEAP.release(bytes);
+        HEAP.release(chargedBytes);
     }
 
     /// Like [#end()], when the client's event loop runs the task that replies. The result is in the heap until

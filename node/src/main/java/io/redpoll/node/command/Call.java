@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
 public final class Call implements Arguments, CommandMemory.Owner {
     /// The limit for the heap memory that a command's arguments may use, and the approximate overhead of each
     /// argument.
-    private static final int TEXTS_BYTES_MAX = 8 << 20;
+    private static final int HEAP_ARGUMENTS_BYTES_MAX = 8 << 20;
 
-    private static final int TEXT_BYTES = 64;
+    private static final int ARGUMENT_OVERHEAD_BYTES = 64;
 
     /// The most work that a command may do on an event loop, in steps of about 100 ns.
     public static final long STEPS_ON_LOOP_MAX = 10_000;
@@ -52,38 +52,38 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// The number of arguments whose slices are kept for reuse. Further arguments get a new slice at each use,
     /// because a call may have a million arguments, and each thread has several calls.
-    private static final int SLICES_MAX = 1024;
+    private static final int CACHED_SLICES_MAX = 1024;
 
     /// Arguments from this index on share one bit: all are secret if one is.
-    private static final int SECRETS_LAST = Long.SIZE - 1;
+    private static final int LAST_SECRET_BIT = Long.SIZE - 1;
 
     private final Options options = new Options(this);
     private final CommandMemory memory = new CommandMemory(this);
-    private final KeyPositions positions = new KeyPositions();
+    private final KeyPositions keyPositions = new KeyPositions();
     private final DispatchControl control;
     private final @Nullable Access access;
-    private final LongSupplier now;
-    private final RespWriter record = new RespWriter(ByteBufAllocator.DEFAULT);
+    private final LongSupplier commandTimeMs;
+    private final RespWriter journalRecord = new RespWriter(ByteBufAllocator.DEFAULT);
     private final RespWriter scratch = new RespWriter(ByteBufAllocator.DEFAULT);
     private final Slice scratchSlice = new Slice();
     private Slice[] arguments = new Slice[16];
-    private int count;
+    private int argumentCount;
 
     /// The request that contains the arguments; null if they are [given][#givenArguments].
     private @Nullable Requests requests;
 
-    private int request;
+    private int requestIndex;
     private Slice[] givenArguments = {};
     private Session session;
     private Command command;
-    private int recorded;
-    private int lastRecordedAt;
-    private boolean recordsNothing;
+    private int recordedCommandCount;
+    private int lastRecordedOffset;
+    private boolean skipsJournal;
     private boolean isRecordComplete;
-    private long secrets;
+    private long secretArgumentBits;
 
     /// When the reply buffer exceeds this size, [#reply()] checks the client's limits.
-    private long replyMax;
+    private long replyOffloadThreshold;
 
     /// @param session the initial session; replaced at each [#begin]
     /// @param command the initial command; replaced at each [#begin]
@@ -93,17 +93,22 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// For a process without data, such as a sentinel. A command that uses data there is a bug.
     ///
-    /// @param now the time of the command in progress, in milliseconds since 1970
-    public Call(DispatchControl control, LongSupplier now, Session session, Command command) {
-        this(control, null, now, session, command);
+    /// @param commandTimeMs the time of the command in progress, in milliseconds since 1970
+    public Call(DispatchControl control, LongSupplier commandTimeMs, Session session, Command command) {
+        this(control, null, commandTimeMs, session, command);
     }
 
     /// @param access null for a process that holds no data
-    /// @param now the time of the command in progress, in milliseconds since 1970
-    public Call(DispatchControl control, @Nullable Access access, LongSupplier now, Session session, Command command) {
+    /// @param commandTimeMs the time of the command in progress, in milliseconds since 1970
+    public Call(
+            DispatchControl control,
+            @Nullable Access access,
+            LongSupplier commandTimeMs,
+            Session session,
+            Command command) {
         this.control = control;
         this.access = access;
-        this.now = now;
+        this.commandTimeMs = commandTimeMs;
         this.session = session;
         this.command = command;
         for (int i = 0; i < arguments.length; i++) {
@@ -112,75 +117,75 @@ public final class Call implements Arguments, CommandMemory.Owner {
     }
 
     /// Reuses this call for the given request.
-    public void begin(Session newSession, Command newCommand, Requests requests, int request) {
+    public void begin(Session newSession, Command newCommand, Requests requests, int requestIndex) {
         session = newSession;
         command = newCommand;
-        count = requests.argumentCount(request);
-        if (count > arguments.length) {
-            grow();
+        argumentCount = requests.argumentCount(requestIndex);
+        if (argumentCount > arguments.length) {
+            growArgumentSlices();
         }
         this.requests = requests;
-        this.request = request;
-        int slices = Math.min(count, arguments.length);
+        this.requestIndex = requestIndex;
+        int slices = Math.min(argumentCount, arguments.length);
         for (int i = 0; i < slices; i++) {
-            arguments[i].point(requests.address(request, i), requests.length(request, i));
+            arguments[i].point(requests.address(requestIndex, i), requests.length(requestIndex, i));
         }
         clearRecord();
-        recordsNothing = false;
+        skipsJournal = false;
         isRecordComplete = false;
-        secrets = 0;
-        replyMax = newSession.reply().size() + (long) REPLY_ON_LOOP_BYTES_MAX;
+        secretArgumentBits = 0;
+        replyOffloadThreshold = newSession.reply().size() + (long) REPLY_ON_LOOP_BYTES_MAX;
     }
 
     /// Reuses this call for arguments that do not come from a client's request.
     public void begin(Session newSession, Command newCommand, Slice[] givenArguments, int givenCount) {
         session = newSession;
         command = newCommand;
-        count = givenCount;
-        if (count > arguments.length) {
-            grow();
+        argumentCount = givenCount;
+        if (argumentCount > arguments.length) {
+            growArgumentSlices();
         }
         this.requests = null;
         this.givenArguments = givenArguments;
-        int slices = Math.min(count, arguments.length);
+        int slices = Math.min(argumentCount, arguments.length);
         for (int i = 0; i < slices; i++) {
             arguments[i].point(givenArguments[i]);
         }
         clearRecord();
-        recordsNothing = false;
+        skipsJournal = false;
         isRecordComplete = false;
-        secrets = 0;
-        replyMax = newSession.reply().size() + (long) REPLY_ON_LOOP_BYTES_MAX;
+        secretArgumentBits = 0;
+        replyOffloadThreshold = newSession.reply().size() + (long) REPLY_ON_LOOP_BYTES_MAX;
     }
 
-    private void grow() {
+    private void growArgumentSlices() {
         int old = arguments.length;
-        arguments = Arrays.copyOf(arguments, Math.min(Math.max(count, old * 2), SLICES_MAX));
+        arguments = Arrays.copyOf(arguments, Math.min(Math.max(argumentCount, old * 2), CACHED_SLICES_MAX));
         for (int i = old; i < arguments.length; i++) {
             arguments[i] = new Slice();
         }
     }
 
     /// Hides an argument from MONITOR and the slow log.
-    public void secret(int index) {
-        secrets |= 1L << Math.min(index, SECRETS_LAST);
+    public void markSecret(int index) {
+        secretArgumentBits |= 1L << Math.min(index, LAST_SECRET_BIT);
     }
 
-    /// Like [#secret(int)], for all arguments from `index` on.
-    public void secretFrom(int index) {
-        for (int i = index; i < Math.min(count, SECRETS_LAST + 1); i++) {
-            secret(i);
+    /// Like [#markSecret(int)], for all arguments from `index` on.
+    public void markSecretFrom(int index) {
+        for (int i = index; i < Math.min(argumentCount, LAST_SECRET_BIT + 1); i++) {
+            markSecret(i);
         }
     }
 
-    /// Whether [#secret(int)] was called for the argument.
+    /// Whether [#markSecret(int)] was called for the argument.
     public boolean isSecret(int index) {
-        return (secrets & 1L << Math.min(index, SECRETS_LAST)) != 0;
+        return (secretArgumentBits & 1L << Math.min(index, LAST_SECRET_BIT)) != 0;
     }
 
     @Override
     public int count() {
-        return count;
+        return argumentCount;
     }
 
     @Override
@@ -189,7 +194,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     }
 
     /// Parses the number of a hash slot.
-    public static int slot(Slice text) {
+    public static int parseSlot(Slice text) {
         if (!text.isLong() || text.toLong() < 0 || text.toLong() >= HashSlot.COUNT) {
             throw CommandException.error("Invalid or out of range slot");
         }
@@ -200,22 +205,23 @@ public final class Call implements Arguments, CommandMemory.Owner {
         var from = requests;
         return from == null
                 ? givenArguments[index]
-                : new Slice().point(from.address(request, index), from.length(request, index));
+                : new Slice().point(from.address(requestIndex, index), from.length(requestIndex, index));
     }
 
     /// Returns the request in RESP, so that another thread can run it. A large request is not copied if possible.
     ///
     /// @return a buffer that the caller must release
     public ByteBuf takeRequest() {
-        if (requests != null && !requests.isInline(request)) {
-            var kept = session.connection().retain(requests.startAddress(request), requests.endAddress(request));
+        if (requests != null && !requests.isInline(requestIndex)) {
+            var kept =
+                    session.connection().retain(requests.startAddress(requestIndex), requests.endAddress(requestIndex));
             if (kept != null) {
                 return kept;
             }
         }
         var copy = new RespWriter(ByteBufAllocator.DEFAULT);
-        copy.array(count);
-        for (int i = 0; i < count; i++) {
+        copy.array(argumentCount);
+        for (int i = 0; i < argumentCount; i++) {
             copy.bulk(at(i));
         }
         return Objects.requireNonNull(copy.takeBuffer());
@@ -227,19 +233,19 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// @param from the index of the first argument to be copied
     /// @return the approximate number of heap bytes that the copies will take
     /// @throws CommandException if the arguments are too large
-    public long requireShort(int from) {
-        long bytes = (long) TEXT_BYTES * (count - from) + bytesFrom(from);
-        if (bytes > TEXTS_BYTES_MAX) {
-            throw CommandException.TEXTS_TOO_LONG;
+    public long requireArgumentsFitHeap(int from) {
+        long bytes = (long) ARGUMENT_OVERHEAD_BYTES * (argumentCount - from) + argumentBytesFrom(from);
+        if (bytes > HEAP_ARGUMENTS_BYTES_MAX) {
+            throw CommandException.ARGUMENTS_TOO_LONG_IN_TOTAL;
         }
         memory.reserveHeap(4 * bytes); // two bytes for a character, and a copy in lower case
         return bytes;
     }
 
     /// The total length of the arguments from an index on.
-    public long bytesFrom(int from) {
+    public long argumentBytesFrom(int from) {
         long bytes = 0;
-        for (int i = from; i < count; i++) {
+        for (int i = from; i < argumentCount; i++) {
             bytes += at(i).length();
         }
         return bytes;
@@ -257,7 +263,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// Whether another server, or this one before a restart, has accepted the command already. Limits that depend
     /// on the configuration do not apply to it.
     public boolean isFromServer() {
-        return mustRun() || session.isSlotMigration();
+        return cannotBeRefused() || session.isSlotMigration();
     }
 
     /// Called before the command uses a database that it names.
@@ -273,19 +279,19 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// Whether the command comes from the master or a file, so that a lack of memory cannot refuse it. A slot
     /// migration can be refused: it fails, and the source keeps the keys.
     @Override
-    public boolean mustRun() {
-        var caller = session.delegation().origin().caller();
+    public boolean cannotBeRefused() {
+        var caller = session.delegation().originSession().caller();
         return caller == Caller.MASTER || caller == Caller.REPLAY;
     }
 
     /// Like [#isFromServer()], but false for the commands of a Redis master.
     public boolean isFromJournal() {
-        return session.delegation().origin().caller() == Caller.REPLAY || session.isSlotMigration();
+        return session.delegation().originSession().caller() == Caller.REPLAY || session.isSlotMigration();
     }
 
     /// Scratch space for the positions of the call's keys.
-    public KeyPositions positions() {
-        return positions;
+    public KeyPositions keyPositions() {
+        return keyPositions;
     }
 
     /// The command that runs, the subcommand if it has one.
@@ -295,16 +301,16 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     public RespWriter reply() {
         var reply = session.reply();
-        if (reply.size() > replyMax) {
+        if (reply.size() > replyOffloadThreshold) {
             offloadLargeReply();
         }
         return reply;
     }
 
     private void offloadLargeReply() {
-        replyMax = Long.MAX_VALUE;
+        replyOffloadThreshold = Long.MAX_VALUE;
         if (command.isRead && command.mayMoveToWorker()) {
-            expect(Long.MAX_VALUE);
+            expectWork(Long.MAX_VALUE);
         }
     }
 
@@ -365,7 +371,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// The time at which the command happens, in milliseconds since 1970; the same for all commands of a transaction.
     public long nowMs() {
-        return now.getAsLong();
+        return commandTimeMs.getAsLong();
     }
 
     /// The current time in milliseconds since 1970, for computing expiry times. Unlike [#nowMs()], this is the real
@@ -375,20 +381,20 @@ public final class Call implements Arguments, CommandMemory.Owner {
     }
 
     /// Whether the command may block its session. In a transaction, in a script or on a worker thread it may not.
-    public boolean mayWait() {
+    public boolean mayBlockSession() {
         return mayAwaitKeys() && !session.isOffloaded();
     }
 
     /// Whether the command may wait for keys, which is also possible on a worker thread. If not, it replies at once
     /// as if it had timed out.
     public boolean mayAwaitKeys() {
-        return !session.isQueueing() && !session.isOfScript() && !isFromServer();
+        return !session.isInMulti() && !session.isScriptSession() && !isFromServer();
     }
 
     /// Blocks the session until one of the awaited keys has a value; replies with nil if the command may not wait.
     public void awaitOrNil(AwaitedKeys awaited) {
         if (mayAwaitKeys()) {
-            control.await(this, awaited);
+            control.blockOnKeys(this, awaited);
         } else {
             reply().nilArray();
         }
@@ -396,8 +402,8 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// Whether the command may move to another thread. A client's command may, unless it is part of a transaction or a
     /// script, or has moved already.
-    public boolean mayMove() {
-        return !session.isQueueing() && session.mayMove();
+    public boolean mayMoveToWorker() {
+        return !session.isInMulti() && session.mayOffload();
     }
 
     /// Declares how much work the command will do; call it before changing anything. If the work is too much for an
@@ -405,19 +411,19 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// thread. If it cannot restart, it [hands off the event loop][DispatchControl#handOffLoop()] instead.
     ///
     /// @param steps an estimate in units of 100 ns, roughly the number of elements that are read or returned
-    public void expect(long steps) {
+    public void expectWork(long steps) {
         if (steps > STEPS_ON_LOOP_MAX && steps > control.stepsOnLoopMax()) {
-            if (mayMove()) {
+            if (mayMoveToWorker()) {
                 throw OffloadException.INSTANCE;
             }
             control.handOffLoop();
         }
     }
 
-    /// Like [#expect(long)], for bytes that are copied or filled.
+    /// Like [#expectWork(long)], for bytes that are copied or filled.
     public void expectBytes(long bytes) {
         if (bytes > REPLY_ON_LOOP_BYTES_MAX) {
-            expect(bytes / BYTES_COPIED_IN_A_STEP);
+            expectWork(bytes / BYTES_COPIED_IN_A_STEP);
         }
     }
 
@@ -434,15 +440,15 @@ public final class Call implements Arguments, CommandMemory.Owner {
         }
     }
 
-    /// Like [#expect(long)], for a command that reads or copies the whole value of a key.
+    /// Like [#expectWork(long)], for a command that reads or copies the whole value of a key.
     ///
-    /// @param bytesInAStep how many of the value's bytes take 100 ns
-    public void expectValue(Slice key, int bytesInAStep) {
+    /// @param bytesPerStep how many of the value's bytes take 100 ns
+    public void expectWorkOnValue(Slice key, int bytesPerStep) {
         long extent = keys().estimateReadWork(key);
-        expect(extent);
-        if (extent > 0 && (session.isOfScript() || mayMove())) {
-            expect(keys().memoryUsageBytes(key, STEPS_ON_LOOP_MAX)
-                    / bytesInAStep); // exact, because there are few elements
+        expectWork(extent);
+        if (extent > 0 && (session.isScriptSession() || mayMoveToWorker())) {
+            expectWork(keys().memoryUsageBytes(key, STEPS_ON_LOOP_MAX)
+                    / bytesPerStep); // exact, because there are few elements
         }
     }
 
@@ -452,7 +458,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// @param bytes the size of the data that the call will add
     /// @throws CommandException if there is not enough memory
     public void requireMemory(long bytes) {
-        if (!mustRun() && !control.hasRoom(bytes)) {
+        if (!cannotBeRefused() && !control.hasRoom(bytes)) {
             throw CommandException.OUT_OF_MEMORY;
         }
         memory.reserve(bytes);
@@ -466,7 +472,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     @Override
     public void leaveLoopToAwaitMemory() {
         if (command.mayMoveToWorker() && command.hasKeys() && !command.has(Flag.BLOCKING)) {
-            expect(Long.MAX_VALUE);
+            expectWork(Long.MAX_VALUE);
         }
     }
 
@@ -475,38 +481,40 @@ public final class Call implements Arguments, CommandMemory.Owner {
         return control;
     }
 
-    /// Begins a command of `words` arguments that is journalled instead of the call itself. The caller writes each
-    /// argument as a bulk string. Each further call adds another command; all of them are replayed atomically.
-    public RespWriter journalAs(int words) {
-        recorded++;
-        lastRecordedAt = record.size();
-        record.array(words);
-        return record;
+    /// Begins a command of `argumentCount` arguments that is journalled instead of the call itself. The caller
+    /// writes each argument as a bulk string. Each further call adds another command; all of them are replayed
+    /// atomically.
+    public RespWriter journalAs(int argumentCount) {
+        recordedCommandCount++;
+        lastRecordedOffset = journalRecord.size();
+        journalRecord.array(argumentCount);
+        return journalRecord;
     }
 
     /// Removes the last command of [#journalAs] if a failure has left it incomplete. No node could replay it.
     public void dropIncompleteCommand() {
-        if (recorded == 0) {
+        if (recordedCommandCount == 0) {
             return;
         }
-        long start = record.address() + lastRecordedAt;
-        if (new RespReader(RespLimits.INTERNAL).read(start, record.address() + record.size(), new Requests(), 1)
+        long start = journalRecord.address() + lastRecordedOffset;
+        if (new RespReader(RespLimits.INTERNAL)
+                        .read(start, journalRecord.address() + journalRecord.size(), new Requests(), 1)
                 == start) {
-            record.truncate(lastRecordedAt);
-            recorded--;
+            journalRecord.truncate(lastRecordedOffset);
+            recordedCommandCount--;
         }
     }
 
     /// Keeps the record of [#journalAs] small, for a caller that never reads the record.
     public void discardLongRecords() {
-        record.setGrowthCheck(new RespWriter.GrowthCheck() {
+        journalRecord.setGrowthCheck(new RespWriter.GrowthCheck() {
             @Override
-            public void grows(long bytes) {
-                record.truncate(0);
+            public void beforeGrowth(long bytes) {
+                journalRecord.truncate(0);
             }
 
             @Override
-            public boolean discards(long bytes) {
+            public boolean shouldDiscardString(long bytes) {
                 return true;
             }
         });
@@ -514,11 +522,11 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// Leaves this call out of the journal, whatever it changed.
     public void journalNothing() {
-        recordsNothing = true;
+        skipsJournal = true;
     }
 
     /// Declares that the call changes nothing more. If it fails from here on, it is journalled as if it had succeeded.
-    public void completeRecord() {
+    public void markRecordComplete() {
         isRecordComplete = true;
     }
 
@@ -527,34 +535,34 @@ public final class Call implements Arguments, CommandMemory.Owner {
     }
 
     /// How many commands [#journalAs] began.
-    public int recorded() {
-        return recorded;
+    public int recordedCommandCount() {
+        return recordedCommandCount;
     }
 
     /// The commands that were written with [#journalAs].
-    public RespWriter record() {
-        return record;
+    public RespWriter journalRecord() {
+        return journalRecord;
     }
 
     /// Drops what was written with [#journalAs], and frees a large buffer.
     public void clearRecord() {
-        if (recorded > 0) {
-            recorded = 0;
-            record.clear();
+        if (recordedCommandCount > 0) {
+            recordedCommandCount = 0;
+            journalRecord.clear();
         }
     }
 
-    public boolean recordsNothing() {
-        return recordsNothing;
+    public boolean skipsJournal() {
+        return skipsJournal;
     }
 
     /// ASCII text as bytes, valid until the call ends or this is called again.
     public Slice scratch(String text) {
-        return scratch(text.getBytes(StandardCharsets.US_ASCII));
+        return toScratchSlice(text.getBytes(StandardCharsets.US_ASCII));
     }
 
     /// Like [#scratch(String)], for any bytes.
-    public Slice scratch(byte[] bytes) {
+    public Slice toScratchSlice(byte[] bytes) {
         scratch.clear();
         scratch.rawBytes(bytes);
         return scratchSlice.point(scratch.address(), scratch.size());
@@ -562,7 +570,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// The options from the argument at `index` on.
     public Options optionsFrom(int index) {
-        return options.from(index);
+        return options.startAt(index);
     }
 
     /// The argument at `index` as a number.
@@ -600,14 +608,14 @@ public final class Call implements Arguments, CommandMemory.Owner {
     public int intAt(int index) {
         long value = longAt(index);
         if (value != (int) value) {
-            throw CommandException.NOT_AN_INT;
+            throw CommandException.OUT_OF_INT32_RANGE;
         }
         return (int) value;
     }
 
     /// Frees the buffers of this object, when no further command will use it.
     public void release() {
-        record.release();
+        journalRecord.release();
         scratch.release();
     }
 }

@@ -28,7 +28,7 @@ public enum Category {
     BLOOM;
 
     /// As ACL rules and COMMAND INFO spell it, without the at sign.
-    public String word() {
+    public String protocolName() {
         return Ascii.toLowerCase(name());
     }
 }

@@ -60,38 +60,39 @@ public final class Command implements QueuedCommand {
     public final boolean mayAllocate;
 
     /// Whether it uses keys that are not among its arguments.
-    public final boolean looksElsewhere;
+    public final boolean usesUndeclaredKeys;
 
     public final Handler handler;
 
     private final Declaration declaration;
-    private final KeyLayout layout;
-    private final KeyFinder keys;
+    private final KeyLayout keyLayout;
+    private final KeyFinder keyFinder;
 
     private int id = -1;
     private Group group = Group.GENERIC;
-    private @Nullable NameTable<Command> subcommands;
-    private List<Command> children = List.of();
+    private @Nullable NameTable<Command> subcommandsByName;
+    private List<Command> subcommandList = List.of();
     private @Nullable Command container;
     private boolean isRenamed;
-    private boolean isAboutData;
+    private boolean replyDependsOnData;
 
     Command(Declaration declaration, Handler handler) {
         this.declaration = declaration;
         this.handler = handler;
         this.name = declaration.syntax.name();
         this.arity = declaration.arity();
-        this.layout = declaration.layout();
-        this.firstKey = layout.first();
-        this.lastKey = layout.last();
-        this.keyStep = layout.step();
-        this.hasMovableKeys = layout.isMovable();
+        this.keyLayout = declaration.keyLayout();
+        this.firstKey = keyLayout.firstKey();
+        this.lastKey = keyLayout.lastKey();
+        this.keyStep = keyLayout.keyStep();
+        this.hasMovableKeys = keyLayout.isMovable();
         this.isRead = declaration.isRead;
         this.isWrite = declaration.isWrite;
-        this.mayAddData = isWrite && declaration.accesses().stream().anyMatch(KeyAccess::addsData);
-        this.mayAllocate = isWrite && !layout.specs().isEmpty() && !accesses().contains(KeyAccess.REMOVES);
-        this.looksElsewhere = declaration.looksElsewhere;
-        this.keys = new KeyFinder(layout.specs(), declaration.accesses());
+        this.mayAddData = isWrite && declaration.keyAccesses().stream().anyMatch(KeyAccess::addsData);
+        this.mayAllocate =
+                isWrite && !keyLayout.specs().isEmpty() && !keyAccesses().contains(KeyAccess.REMOVES);
+        this.usesUndeclaredKeys = declaration.usesUndeclaredKeys;
+        this.keyFinder = new KeyFinder(keyLayout.specs(), declaration.keyAccesses());
     }
 
     /// Begins the declaration of a command that reads keys and changes nothing.
@@ -110,17 +111,17 @@ public final class Command implements QueuedCommand {
     }
 
     /// Begins the declaration of a command that only holds subcommands, which are declared beside it as `name|sub`.
-    public static Declaration holds(String name, Flag... flags) {
+    public static Declaration holdsSubcommands(String name, Flag... flags) {
         return new Declaration(new Syntax(name), false, false, flags).arity(-2);
     }
 
     /// Whether its reply depends on data, and not only on the server or the connection.
-    public boolean isAboutData() {
-        return isAboutData;
+    public boolean replyDependsOnData() {
+        return replyDependsOnData;
     }
 
     /// Whether a call with `count` arguments, the name included, has the right number.
-    public boolean accepts(int count) {
+    public boolean acceptsArgumentCount(int count) {
         return arity >= 0 ? count == arity : count >= -arity;
     }
 
@@ -130,7 +131,7 @@ public final class Command implements QueuedCommand {
 
     /// Whether the call may change keys or write to the journal. Such calls wait while writes are paused.
     public boolean mayWrite(Call call) {
-        return isWrite || (has(Flag.MAY_REPLICATE) && declaration.replicates.test(call));
+        return isWrite || (has(Flag.MAY_REPLICATE) && declaration.mayCallReplicate.test(call));
     }
 
     /// Whether a journal record or a snapshot may contain this command.
@@ -140,12 +141,12 @@ public final class Command implements QueuedCommand {
 
     /// Whether there is any key to find in a call.
     public boolean hasKeys() {
-        return !layout.specs().isEmpty();
+        return !keyLayout.specs().isEmpty();
     }
 
     /// Whether a call uses its keys. False if the keys only decide which node gets the call, as in SPUBLISH.
     public boolean usesKeys() {
-        return declaration.accesses().stream().anyMatch(access -> access != KeyAccess.NAMES);
+        return declaration.keyAccesses().stream().anyMatch(access -> access != KeyAccess.NAMES);
     }
 
     /// Whether each call has exactly one key, at [#firstKey].
@@ -160,7 +161,7 @@ public final class Command implements QueuedCommand {
     }
 
     @Override
-    public boolean grows() {
+    public boolean isDeniedOnOom() {
         return has(Flag.GROWS);
     }
 
@@ -185,8 +186,8 @@ public final class Command implements QueuedCommand {
     }
 
     @Override
-    public boolean isAboutTopology() {
-        return group == Group.CLUSTER && !(isWrite || isRead || hasKeys() || looksElsewhere);
+    public boolean isTopologyCommand() {
+        return group == Group.CLUSTER && !(isWrite || isRead || hasKeys() || usesUndeclaredKeys);
     }
 
     /// Does the part of a call's work that needs no lock.
@@ -215,17 +216,17 @@ public final class Command implements QueuedCommand {
     /// @return false, and no positions, if the call has fewer keys than it says; its handler replies with the error
     public boolean findKeys(Arguments call, KeyPositions into) {
         into.clear();
-        var finder = declaration.finder;
-        return finder != null ? finder.find(call, into) : keys.find(call, into);
+        var finder = declaration.customKeyFinder;
+        return finder != null ? finder.find(call, into) : keyFinder.find(call, into);
     }
 
     public boolean hasSubcommands() {
-        return subcommands != null;
+        return subcommandsByName != null;
     }
 
     /// The subcommand with that name in any case, or null.
-    public @Nullable Command subcommand(Slice word) {
-        return subcommands == null ? null : subcommands.find(word);
+    public @Nullable Command subcommand(Slice subcommandName) {
+        return subcommandsByName == null ? null : subcommandsByName.find(subcommandName);
     }
 
     /// The command that holds this one, if this is a subcommand.
@@ -240,7 +241,7 @@ public final class Command implements QueuedCommand {
 
     void markRenamed() {
         isRenamed = true;
-        children.forEach(Command::markRenamed);
+        subcommandList.forEach(Command::markRenamed);
     }
 
     /// The command's name in the journal: its declared name, or for a subcommand the name of its container.
@@ -251,7 +252,7 @@ public final class Command implements QueuedCommand {
 
     /// The subcommands in the order of their names.
     public List<Command> subcommands() {
-        return children;
+        return subcommandList;
     }
 
     /// A small number, unique in the table, which is the index of the command's counters. It changes from build to
@@ -261,7 +262,7 @@ public final class Command implements QueuedCommand {
     }
 
     /// The name within the container: `get` of `config|get`.
-    public String lastName() {
+    public String simpleName() {
         return name.substring(name.indexOf('|') + 1);
     }
 
@@ -276,7 +277,7 @@ public final class Command implements QueuedCommand {
     /// The ACL categories, by Redis's rules (setImplicitACLCategories in server.c) and the declaration.
     public Set<Category> categories() {
         var found = EnumSet.copyOf(declaration.categories);
-        if (group.category != null && !declaration.onlyHolds) {
+        if (group.category != null && !declaration.isContainer) {
             found.add(group.category);
         }
         if (isWrite) {
@@ -324,23 +325,23 @@ public final class Command implements QueuedCommand {
     }
 
     List<KeySpec> keySpecs() {
-        return layout.specs();
+        return keyLayout.specs();
     }
 
-    List<KeyAccess> accesses() {
-        return declaration.accesses();
+    List<KeyAccess> keyAccesses() {
+        return declaration.keyAccesses();
     }
 
     void register(int id, Group group) {
         this.id = id;
         this.group = group;
         boolean isScripting = group == Group.SCRIPTING && !has(Flag.ALLOW_BUSY); // not SCRIPT KILL, for instance
-        this.isAboutData = isRead || isWrite || isScripting || group == Group.TRANSACTIONS;
+        this.replyDependsOnData = isRead || isWrite || isScripting || group == Group.TRANSACTIONS;
     }
 
     void setSubcommands(List<Command> children) {
-        this.children = List.copyOf(children);
-        this.subcommands = new NameTable<>(children, Command::lastName);
+        this.subcommandList = List.copyOf(children);
+        this.subcommandsByName = new NameTable<>(children, Command::simpleName);
         children.forEach(child -> child.container = this);
     }
 

@@ -7,12 +7,12 @@ import java.util.List;
 /// Writes what COMMAND DOCS says of a command: summary, version, complexity and the tree of its arguments.
 public final class CommandDocs {
     private final RespWriter reply;
-    private final int keySpecs;
-    private int keys;
+    private final int keySpecCount;
+    private int nextKeySpecIndex;
 
-    private CommandDocs(RespWriter reply, int keySpecs) {
+    private CommandDocs(RespWriter reply, int keySpecCount) {
         this.reply = reply;
-        this.keySpecs = keySpecs;
+        this.keySpecCount = keySpecCount;
     }
 
     /// Writes the name, then the map with the documentation.
@@ -21,10 +21,10 @@ public final class CommandDocs {
         var subcommands = command.subcommands();
         reply.bulk(command.name);
         reply.map(4 + (arguments.isEmpty() ? 0 : 1) + (subcommands.isEmpty() ? 0 : 1));
-        text("summary", command.summary(), reply);
-        text("since", command.since(), reply);
-        text("group", command.group().word(), reply);
-        text("complexity", command.complexity(), reply);
+        writeTextField("summary", command.summary(), reply);
+        writeTextField("since", command.since(), reply);
+        writeTextField("group", command.group().protocolName(), reply);
+        writeTextField("complexity", command.complexity(), reply);
         if (!subcommands.isEmpty()) {
             reply.bulk("subcommands");
             reply.map(subcommands.size());
@@ -36,7 +36,7 @@ public final class CommandDocs {
         }
     }
 
-    private static void text(String name, String value, RespWriter reply) {
+    private static void writeTextField(String name, String value, RespWriter reply) {
         reply.bulk(name);
         reply.bulk(value);
     }
@@ -47,22 +47,22 @@ public final class CommandDocs {
     }
 
     private void writeArgument(Argument argument) {
-        boolean isKnownKey = argument.type() == ArgumentType.KEY && keys < keySpecs;
+        boolean isKnownKey = argument.type() == ArgumentType.KEY && nextKeySpecIndex < keySpecCount;
         var token = argument.token();
-        var flags = flags(argument);
+        var flags = flagNames(argument);
         reply.map(2
                 + (isKnownKey ? 1 : 0)
                 + (token == null ? 0 : 1)
                 + (flags.isEmpty() ? 0 : 1)
                 + (argument.parts().isEmpty() ? 0 : 1));
-        text("name", argument.name(), reply);
-        text("type", argument.type().word(), reply);
+        writeTextField("name", argument.name(), reply);
+        writeTextField("type", argument.type().protocolName(), reply);
         if (isKnownKey) {
             reply.bulk("key_spec_index");
-            reply.integer(keys++);
+            reply.integer(nextKeySpecIndex++);
         }
         if (token != null) {
-            text("token", token, reply);
+            writeTextField("token", token, reply);
         }
         if (!flags.isEmpty()) {
             reply.bulk("flags");
@@ -75,7 +75,7 @@ public final class CommandDocs {
         }
     }
 
-    private static List<String> flags(Argument argument) {
+    private static List<String> flagNames(Argument argument) {
         var flags = new ArrayList<String>();
         if (argument.isOptional()) {
             flags.add("optional");

@@ -11,7 +11,7 @@ import io.redpoll.proto.resp.Requests;
 public final class CommandFinder {
     private final CommandTable table;
     private final boolean isReplay;
-    private final Slice word = new Slice();
+    private final Slice nameSlice = new Slice();
 
     /// @param isReplay whether requests come from the journal, which keeps the declared names of renamed commands
     public CommandFinder(CommandTable table, boolean isReplay) {
@@ -20,11 +20,11 @@ public final class CommandFinder {
     }
 
     public Command find(Requests requests, int request) {
-        var command = find(word.point(requests.address(request, 0), requests.length(request, 0)));
+        var command = find(nameSlice.point(requests.address(request, 0), requests.length(request, 0)));
         if (!command.hasSubcommands() || requests.argumentCount(request) < 2) {
             return command;
         }
-        return subcommand(command, word.point(requests.address(request, 1), requests.length(request, 1)));
+        return findSubcommand(command, nameSlice.point(requests.address(request, 1), requests.length(request, 1)));
     }
 
     /// Like [#find(Requests, int)].
@@ -32,15 +32,15 @@ public final class CommandFinder {
     /// @param count the number of entries of `arguments` that are used, including the command name
     public Command find(Slice[] arguments, int count) {
         var command = find(arguments[0]);
-        return !command.hasSubcommands() || count < 2 ? command : subcommand(command, arguments[1]);
+        return !command.hasSubcommands() || count < 2 ? command : findSubcommand(command, arguments[1]);
     }
 
     private Command find(Slice name) {
-        var found = isReplay ? table.findOriginal(name) : table.find(name);
+        var found = isReplay ? table.findByOriginalName(name) : table.find(name);
         return found == null ? Command.UNKNOWN : found;
     }
 
-    private static Command subcommand(Command container, Slice name) {
+    private static Command findSubcommand(Command container, Slice name) {
         var found = container.subcommand(name);
         return found == null ? container : found;
     }

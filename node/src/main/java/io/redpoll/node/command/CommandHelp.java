@@ -9,7 +9,7 @@ import com.google.common.base.Ascii;
 ///             .since("5.0.0", "O(1)")
 ///             .by(CommandHelp::run);
 public final class CommandHelp {
-    public static final String SENTENCE = "Lists the subcommands.";
+    public static final String SUMMARY = "Lists the subcommands.";
 
     private CommandHelp() {}
 
@@ -23,8 +23,8 @@ public final class CommandHelp {
         reply.array(1 + 2 * container.subcommands().size());
         reply.simple(Ascii.toUpperCase(container.name) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
         for (var subcommand : container.subcommands()) {
-            var name = Ascii.toUpperCase(subcommand.lastName());
-            reply.simple((name + " " + subcommand.syntax().hint()).strip());
+            var name = Ascii.toUpperCase(subcommand.simpleName());
+            reply.simple((name + " " + subcommand.syntax().argumentsHint()).strip());
             reply.simple("    " + subcommand.summary());
         }
     }

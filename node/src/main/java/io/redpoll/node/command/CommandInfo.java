@@ -13,25 +13,25 @@ import java.util.List;
 /// Writes what COMMAND INFO says of a command: ten fields, the last of which contains its subcommands in the same
 /// format.
 public final class CommandInfo {
-    private static final int FIELDS = 10;
+    private static final int FIELD_COUNT = 10;
 
     private CommandInfo() {}
 
     public static void write(Command command, RespWriter reply) {
-        reply.array(FIELDS);
+        reply.array(FIELD_COUNT);
         reply.bulk(command.name);
         reply.integer(command.arity);
-        words(flags(command), reply);
+        writeStringSet(flagNames(command), reply);
         reply.integer(command.firstKey);
         reply.integer(command.lastKey);
         reply.integer(command.keyStep);
-        words(categories(command), reply);
+        writeStringSet(categoryNames(command), reply);
         reply.set(command.tips().size());
         command.tips().forEach(reply::bulk);
         var specs = command.keySpecs();
         reply.set(specs.size());
         for (int i = 0; i < specs.size(); i++) {
-            spec(specs.get(i), command.accesses().get(i), reply);
+            writeKeySpec(specs.get(i), command.keyAccesses().get(i), reply);
         }
         var subcommands = command.subcommands();
         if (subcommands.isEmpty()) {
@@ -43,7 +43,7 @@ public final class CommandInfo {
     }
 
     /// The flags by Redis's names, including those for reading, writing and movable keys.
-    static List<String> flags(Command command) {
+    static List<String> flagNames(Command command) {
         var words = new ArrayList<String>();
         if (command.isWrite) {
             words.add("write");
@@ -51,57 +51,60 @@ public final class CommandInfo {
         if (command.isRead) {
             words.add("readonly");
         }
-        command.flags().stream().map(Flag::word).filter(word -> !word.isEmpty()).forEach(words::add);
+        command.flags().stream()
+                .map(Flag::protocolName)
+                .filter(word -> !word.isEmpty())
+                .forEach(words::add);
         if (command.hasMovableKeys) {
             words.add("movablekeys");
         }
         return words;
     }
 
-    static List<String> categories(Command command) {
+    static List<String> categoryNames(Command command) {
         return command.categories().stream()
-                .map(category -> "@" + category.word())
+                .map(category -> "@" + category.protocolName())
                 .toList();
     }
 
-    private static void words(List<String> words, RespWriter reply) {
+    private static void writeStringSet(List<String> words, RespWriter reply) {
         reply.set(words.size());
         words.forEach(reply::simple);
     }
 
-    private static void spec(KeySpec spec, KeyAccess access, RespWriter reply) {
+    private static void writeKeySpec(KeySpec spec, KeyAccess access, RespWriter reply) {
         reply.map(3);
         reply.bulk("flags");
-        words(access.words(), reply);
+        writeStringSet(access.flagNames(), reply);
         switch (spec) {
             case Range range -> {
                 writeBeginSearch("index", "index", range.first(), reply);
                 writeFindKeys("range", reply, "lastkey", range.last(), "keystep", range.step(), "limit", 0);
             }
             case Counted counted -> {
-                writeBeginSearch("index", "index", counted.count(), reply);
+                writeBeginSearch("index", "index", counted.numkeysIndex(), reply);
                 writeFindKeys("keynum", reply, "keynumidx", 0, "firstkey", 1, "keystep", counted.step());
             }
             case Behind behind -> {
                 writePartHeader("begin_search", "keyword", 2, reply);
                 reply.bulk("keyword");
-                reply.bulk(behind.word());
+                reply.bulk(behind.keyword());
                 reply.bulk("startfrom");
-                reply.integer(behind.from());
+                reply.integer(behind.searchStart());
                 writeFindKeys("range", reply, "lastkey", 0, "keystep", 1, "limit", 0);
             }
             case HalfAfter half -> {
                 writePartHeader("begin_search", "keyword", 2, reply);
                 reply.bulk("keyword");
-                reply.bulk(half.word());
+                reply.bulk(half.keyword());
                 reply.bulk("startfrom");
-                reply.integer(half.from());
+                reply.integer(half.searchStart());
                 writeFindKeys("range", reply, "lastkey", -1, "keystep", 1, "limit", 2);
             }
             case Rest rest -> {
                 writePartHeader("begin_search", "keyword", 2, reply);
                 reply.bulk("keyword");
-                reply.bulk(rest.word());
+                reply.bulk(rest.keyword());
                 reply.bulk("startfrom");
                 reply.integer(-2);
                 writeFindKeys("range", reply, "lastkey", -1, "keystep", 1, "limit", 0);
@@ -120,22 +123,29 @@ public final class CommandInfo {
     }
 
     private static void writeFindKeys(
-            String type, RespWriter reply, String one, int first, String two, int second, String three, int third) {
+            String type,
+            RespWriter reply,
+            String firstName,
+            int firstValue,
+            String secondName,
+            int secondValue,
+            String thirdName,
+            int thirdValue) {
         writePartHeader("find_keys", type, 3, reply);
-        reply.bulk(one);
-        reply.integer(first);
-        reply.bulk(two);
-        reply.integer(second);
-        reply.bulk(three);
-        reply.integer(third);
+        reply.bulk(firstName);
+        reply.integer(firstValue);
+        reply.bulk(secondName);
+        reply.integer(secondValue);
+        reply.bulk(thirdName);
+        reply.integer(thirdValue);
     }
 
-    private static void writePartHeader(String name, String type, int fields, RespWriter reply) {
+    private static void writePartHeader(String name, String type, int fieldCount, RespWriter reply) {
         reply.bulk(name);
         reply.map(2);
         reply.bulk("type");
         reply.bulk(type);
         reply.bulk("spec");
-        reply.map(fields);
+        reply.map(fieldCount);
     }
 }

@@ -23,17 +23,17 @@ public final class CommandMemory {
     private static final int UNRESERVED_HEAP_BYTES_MAX = 128 << 10;
 
     /// What any command may need for each argument: to parse it in the heap, and to store it as an element.
-    public static final int ARGUMENT_BYTES = 64;
+    public static final int BYTES_PER_ARGUMENT = 64;
 
     /// A command with more arguments never fits into this heap.
     public static final int ARGUMENTS_MAX =
-            Math.clamp(HeapBudget.COMMANDS.bytesMax() / ARGUMENT_BYTES, 1, Integer.MAX_VALUE);
+            Math.clamp(HeapBudget.COMMANDS.bytesMax() / BYTES_PER_ARGUMENT, 1, Integer.MAX_VALUE);
 
     /// A record or a command of a snapshot must fit into a buffer of 2 GiB, even with two more copies of its key.
     private static final long RECORD_BYTES_MAX = 1536L << 20;
 
-    private static final int RETRIES = 200;
-    private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final int RETRIES_MAX = 200;
+    private static final long RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
     /// The running command for which the memory is reserved.
     interface Owner {
@@ -42,7 +42,7 @@ public final class CommandMemory {
         Access data();
 
         /// Whether a lack of memory cannot refuse the command.
-        boolean mustRun();
+        boolean cannotBeRefused();
 
         /// Whether the process has room for more data before the next eviction.
         boolean isDataBelowCeiling();
@@ -55,12 +55,12 @@ public final class CommandMemory {
 
     private final Owner call;
     private final HeapAccount heap = HeapBudget.COMMANDS.openAccount();
-    private final MemoryReservation step = new MemoryReservation(MemoryCeiling.PROCESS);
-    private final ForcedReservation forced = new ForcedReservation(MemoryCeiling.PROCESS);
+    private final MemoryReservation stepReservation = new MemoryReservation(MemoryCeiling.PROCESS);
+    private final ForcedReservation forcedReservation = new ForcedReservation(MemoryCeiling.PROCESS);
     private long reservedBytes;
     private long unreservedBytes;
     private long resultBytes;
-    private boolean isInUse;
+    private boolean hasReservation;
     private boolean hasLargeResult;
 
     CommandMemory(Owner call) {
@@ -68,16 +68,16 @@ public final class CommandMemory {
     }
 
     /// Like [LoadLimit#heapHasRoom(long)], for a command with this many arguments.
-    public static boolean heapHasRoomFor(int arguments) {
-        return LoadLimit.heapHasRoom((long) ARGUMENT_BYTES * arguments);
+    public static boolean heapHasRoomFor(int argumentCount) {
+        return LoadLimit.heapHasRoom((long) BYTES_PER_ARGUMENT * argumentCount);
     }
 
     /// Checks that the journal or a snapshot can hold this many bytes of arguments as one record.
     ///
     /// @throws CommandException if it cannot
-    public void requireShortRecord(long bytes) {
-        if (bytes > RECORD_BYTES_MAX && !call.mustRun()) {
-            throw CommandException.NEEDS_TOO_MUCH;
+    public void requireFitsInRecord(long bytes) {
+        if (bytes > RECORD_BYTES_MAX && !call.cannotBeRefused()) {
+            throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 
@@ -85,11 +85,11 @@ public final class CommandMemory {
     ///
     /// @throws CommandException if the process has no room
     public void reserve(long bytes) {
-        if (call.mustRun()) {
+        if (call.cannotBeRefused()) {
             awaitRoom(bytes);
         } else if (bytes > UNRESERVED_BYTES_MAX) {
             var ceiling = MemoryCeiling.PROCESS;
-            acquire(() -> ceiling.tryReserve(bytes), bytes < ceiling.bytes() / 4);
+            reserveWithRetries(() -> ceiling.tryReserve(bytes), bytes < ceiling.bytes() / 4);
             reservedBytes += bytes;
         }
     }
@@ -99,7 +99,7 @@ public final class CommandMemory {
     /// @return false if the process has no room, or the whole reservation would exceed `totalBytesMax`
     public boolean tryReserveMore(long bytes, long totalBytesMax) {
         unreservedBytes += bytes;
-        if (unreservedBytes <= UNRESERVED_BYTES_MAX || call.mustRun()) {
+        if (unreservedBytes <= UNRESERVED_BYTES_MAX || call.cannotBeRefused()) {
             return true;
         }
         if (reservedBytes + unreservedBytes > totalBytesMax || !MemoryCeiling.PROCESS.tryReserve(unreservedBytes)) {
@@ -107,14 +107,14 @@ public final class CommandMemory {
         }
         reservedBytes += unreservedBytes;
         unreservedBytes = 0;
-        isInUse = true;
+        hasReservation = true;
         return true;
     }
 
     /// For a write that cannot be refused: waits for memory that will soon be free, if this much does not fit.
     public void awaitRoom(long bytes) {
         LargeResults.OF_PROCESS.awaitRoom(bytes);
-        forced.growTo(bytes);
+        forcedReservation.growTo(bytes);
         call.data().awaitFreeMemory(bytes);
     }
 
@@ -123,19 +123,19 @@ public final class CommandMemory {
         if (bytes <= UNRESERVED_HEAP_BYTES_MAX) {
             return;
         }
-        if (call.mustRun()) {
+        if (call.cannotBeRefused()) {
             call.data().requireReplicaHeap(bytes);
         } else {
-            acquire(() -> heap.tryCharge(bytes), bytes < heap.bytesMax());
+            reserveWithRetries(() -> heap.tryCharge(bytes), bytes < heap.bytesMax());
         }
     }
 
     /// Checks that the process has room now, for memory outside the heap that grows in small steps.
     ///
     /// @throws CommandException if it has none
-    public void require(long bytes) {
-        if (bytes > MemoryCeiling.PROCESS.unreservedBytes() + reservedBytes && !call.mustRun()) {
-            throw CommandException.NEEDS_TOO_MUCH;
+    public void requireRoom(long bytes) {
+        if (bytes > MemoryCeiling.PROCESS.unreservedBytes() + reservedBytes && !call.cannotBeRefused()) {
+            throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 
@@ -144,37 +144,37 @@ public final class CommandMemory {
     ///
     /// @throws CommandException if the data takes too much of the process's memory
     public void requireRoomForData() {
-        require(0);
-        if (!call.mustRun() && !call.isDataBelowCeiling()) {
+        requireRoom(0);
+        if (!call.cannotBeRefused() && !call.isDataBelowCeiling()) {
             throw CommandException.OUT_OF_MEMORY;
         }
     }
 
-    /// Like [#require(long)], for each element of a temporary result. A small result always fits.
+    /// Like [#requireRoom(long)], for each element of a temporary result. A small result always fits.
     ///
     /// @param laterBytes what is needed to complete the result; not reserved, because that measures the process
-    public void requireForResult(long bytes, long laterBytes) {
-        resultBytes += ARGUMENT_BYTES + bytes;
-        if (call.mustRun()) {
+    public void requireRoomForResult(long bytes, long laterBytes) {
+        resultBytes += BYTES_PER_ARGUMENT + bytes;
+        if (call.cannotBeRefused()) {
             awaitRoom(bytes + laterBytes);
         } else if (resultBytes > UNRESERVED_BYTES_MAX) {
             if (!LargeResults.OF_PROCESS.mayGrow()) {
-                throw CommandException.NEEDS_TOO_MUCH;
+                throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
             if (!hasLargeResult) {
                 hasLargeResult = true;
                 LargeResults.OF_PROCESS.begin();
             }
-            step.close();
-            require(bytes + laterBytes + reservedBytes); // the journal will need what is reserved
+            stepReservation.close();
+            requireRoom(bytes + laterBytes + reservedBytes); // the journal will need what is reserved
             reserveStep(bytes);
         }
     }
 
     /// Keeps other commands from finding the same room for a large allocation, until the next one.
     private void reserveStep(long bytes) {
-        if (!step.tryReserveNextStep(bytes)) {
-            throw CommandException.NEEDS_TOO_MUCH;
+        if (!stepReservation.tryReserveNextStep(bytes)) {
+            throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 
@@ -183,47 +183,47 @@ public final class CommandMemory {
     ///
     /// @param totalBytes the size of this buffer and of the earlier ones
     /// @throws CommandException if the buffers exceed the limit for all clients, or the process has no room
-    public void requireBuffer(long bytes, long totalBytes) {
-        if (call.mustRun()) {
+    public void requireRoomForBuffer(long bytes, long totalBytes) {
+        if (call.cannotBeRefused()) {
             awaitRoom(bytes);
             call.data().requireUnswappedRoom(bytes);
         } else {
-            call.session().requireRoom(totalBytes);
+            call.session().requireOffHeapRoom(totalBytes);
             if (MemoryCeiling.isAboveLimitWith(totalBytes)) {
-                throw CommandException.NEEDS_TOO_MUCH;
+                throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
             reserveStep(bytes);
         }
     }
 
-    private void acquire(BooleanSupplier attempt, boolean mayFitLater) {
+    private void reserveWithRetries(BooleanSupplier attempt, boolean mayFitLater) {
         var session = call.session();
         for (int retries = 0; !attempt.getAsBoolean(); retries++) {
             if (mayFitLater) {
                 call.leaveLoopToAwaitMemory();
             }
-            if (!mayFitLater || !session.isOffloaded() || session.isQueueing() || retries == RETRIES) {
-                throw CommandException.NEEDS_TOO_MUCH;
+            if (!mayFitLater || !session.isOffloaded() || session.isInMulti() || retries == RETRIES_MAX) {
+                throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
-            LockSupport.parkNanos(RETRY_NS);
+            LockSupport.parkNanos(RETRY_DELAY_NS);
         }
-        isInUse = true;
+        hasReservation = true;
     }
 
     /// Called when the command has ended and is in the journal.
     public void release() {
-        if (isInUse) {
+        if (hasReservation) {
             MemoryCeiling.PROCESS.release(reservedBytes);
             heap.release(heap.usedBytes());
             reservedBytes = 0;
-            isInUse = false;
+            hasReservation = false;
         }
         if (hasLargeResult) {
             hasLargeResult = false;
             LargeResults.OF_PROCESS.end();
         }
-        step.close();
-        forced.close();
+        stepReservation.close();
+        forcedReservation.close();
         unreservedBytes = 0;
         resultBytes = 0;
     }

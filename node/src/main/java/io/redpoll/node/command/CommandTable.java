@@ -11,20 +11,21 @@ import org.jspecify.annotations.Nullable;
 
 /// All commands of a process, by name and by number. Immutable; shared by all threads.
 public final class CommandTable {
-    private final List<Command> all;
-    private final NameTable<Command> originals;
-    private final Map<String, Command> renamed = new HashMap<>();
-    private List<Command> commands;
-    private NameTable<Command> names;
+    private final List<Command> allCommands;
+    private final NameTable<Command> byOriginalName;
+    private final Map<String, Command> byNewName = new HashMap<>();
+    private List<Command> topLevelCommands;
+    private NameTable<Command> byUnchangedName;
     private final Map<String, Command> byFullName = new HashMap<>();
 
-    private CommandTable(List<Command> all) {
-        this.all = List.copyOf(all);
-        this.commands =
-                all.stream().filter(command -> command.name.indexOf('|') < 0).toList();
-        this.originals = new NameTable<>(commands, Command::lastName);
-        this.names = originals;
-        all.forEach(command -> byFullName.put(command.name, command));
+    private CommandTable(List<Command> allCommands) {
+        this.allCommands = List.copyOf(allCommands);
+        this.topLevelCommands = allCommands.stream()
+                .filter(command -> command.name.indexOf('|') < 0)
+                .toList();
+        this.byOriginalName = new NameTable<>(topLevelCommands, Command::simpleName);
+        this.byUnchangedName = byOriginalName;
+        allCommands.forEach(command -> byFullName.put(command.name, command));
     }
 
     /// Renames commands for clients (`rename-command`). The journal keeps the declared names.
@@ -36,7 +37,7 @@ public final class CommandTable {
             return;
         }
         var known = new HashMap<String, Command>();
-        commands.forEach(command -> known.put(command.name, command));
+        topLevelCommands.forEach(command -> known.put(command.name, command));
         newNames.forEach((oldName, newName) -> {
             var command = known.remove(Ascii.toLowerCase(oldName));
             if (command == null) {
@@ -46,17 +47,17 @@ public final class CommandTable {
                 throw new IllegalArgumentException("Target command name already exists: " + newName);
             }
         });
-        names = new NameTable<>(
-                commands.stream()
+        byUnchangedName = new NameTable<>(
+                topLevelCommands.stream()
                         .filter(command -> known.get(command.name) == command)
                         .toList(),
-                Command::lastName);
-        var offered = commands.stream().filter(known::containsValue).toList();
-        commands.stream().filter(command -> !offered.contains(command)).forEach(this::removeFromIndex);
-        commands = offered;
+                Command::simpleName);
+        var offered = topLevelCommands.stream().filter(known::containsValue).toList();
+        topLevelCommands.stream().filter(command -> !offered.contains(command)).forEach(this::removeFromIndex);
+        topLevelCommands = offered;
         known.forEach((name, command) -> {
             if (!name.equals(command.name)) {
-                renamed.put(name, command);
+                byNewName.put(name, command);
                 command.markRenamed();
             }
         });
@@ -105,7 +106,7 @@ public final class CommandTable {
 
     private void attachSubcommands() {
         var childrenByContainer = new HashMap<String, List<Command>>();
-        for (var command : all) {
+        for (var command : allCommands) {
             int bar = command.name.indexOf('|');
             if (bar >= 0) {
                 childrenByContainer
@@ -130,16 +131,16 @@ public final class CommandTable {
     /// The command that clients call by this name, ignoring case, or null. For a command with subcommands, this is the
     /// container: see [Command#subcommand].
     public @Nullable Command find(Slice name) {
-        var found = names.find(name);
-        return found != null || renamed.isEmpty() || name.length() > Slice.TEXT_BYTES_MAX
+        var found = byUnchangedName.find(name);
+        return found != null || byNewName.isEmpty() || name.length() > Slice.TEXT_BYTES_MAX
                 ? found
-                : renamed.get(Ascii.toLowerCase(name.toString()));
+                : byNewName.get(Ascii.toLowerCase(name.toString()));
     }
 
     /// The command with this original name. `rename-command` changes only the name that clients use, not the one
     /// in the journal.
-    public @Nullable Command findOriginal(Slice name) {
-        return originals.find(name);
+    public @Nullable Command findByOriginalName(Slice name) {
+        return byOriginalName.find(name);
     }
 
     /// The command with that full name in any case, `config|get` for a subcommand, or null.
@@ -148,12 +149,12 @@ public final class CommandTable {
     }
 
     /// The commands that are not subcommands, by name.
-    public List<Command> commands() {
-        return commands;
+    public List<Command> topLevelCommands() {
+        return topLevelCommands;
     }
 
     /// Commands and subcommands by name; the index of each is its id.
-    public List<Command> all() {
-        return all;
+    public List<Command> allCommands() {
+        return allCommands;
     }
 }

@@ -21,19 +21,19 @@ public final class Declaration {
     String since = "";
     String complexity = "";
     List<String> tips = List.of();
-    KeyFinder.@Nullable Finder finder;
-    boolean onlyHolds;
-    boolean looksElsewhere;
+    KeyFinder.@Nullable Finder customKeyFinder;
+    boolean isContainer;
+    boolean usesUndeclaredKeys;
     boolean staysOnLoop;
 
     @Nullable
     Function<Call, Handler> preparation;
 
-    Predicate<Call> replicates = call -> true;
+    Predicate<Call> mayCallReplicate = call -> true;
 
     private int arity;
-    private List<KeyAccess> accesses = List.of();
-    private @Nullable KeyLayout layout;
+    private List<KeyAccess> keyAccesses = List.of();
+    private @Nullable KeyLayout keyLayout;
 
     Declaration(Syntax syntax, boolean isRead, boolean isWrite, Flag... flags) {
         this.syntax = syntax;
@@ -64,7 +64,7 @@ public final class Declaration {
     }
 
     /// ACL categories beyond those that follow from group, access and flags.
-    public Declaration also(Category... categories) {
+    public Declaration extraCategories(Category... categories) {
         Collections.addAll(this.categories, categories);
         return this;
     }
@@ -77,14 +77,14 @@ public final class Declaration {
 
     /// How the command accesses its keys: one entry for each place in the syntax that has keys. By default, commands
     /// that read have READS and commands that write have UPDATES.
-    public Declaration access(KeyAccess... accesses) {
-        this.accesses = List.of(accesses);
+    public Declaration keyAccess(KeyAccess... accesses) {
+        this.keyAccesses = List.of(accesses);
         return this;
     }
 
     /// A method that finds the keys if the syntax does not show them.
-    public Declaration keys(KeyFinder.Finder finder) {
-        this.finder = finder;
+    public Declaration keysFoundBy(KeyFinder.Finder finder) {
+        this.customKeyFinder = finder;
         return this;
     }
 
@@ -92,28 +92,28 @@ public final class Declaration {
     ///
     /// @param first the position of the first key
     /// @param last the position of the last key
-    public Declaration keysFrom(int first, int last) {
-        this.layout = KeyLayout.of(List.of(new KeySpec.Range(first, last - first, 1)));
+    public Declaration keysInRange(int first, int last) {
+        this.keyLayout = KeyLayout.of(List.of(new KeySpec.Range(first, last - first, 1)));
         return this;
     }
 
     /// Declares for COMMAND INFO that a key follows each of these keywords. `from` is the index of the first
-    /// argument that may be such a keyword. Needs [#keys] as well, because the value of another option may look
-    /// like a keyword.
+    /// argument that may be such a keyword. Needs [#keysFoundBy] as well, because the value of another option may
+    /// look like a keyword.
     public Declaration keysAfterKeywords(int from, String... words) {
-        var specs = new ArrayList<>(layout().specs());
+        var specs = new ArrayList<>(keyLayout().specs());
         specs.removeIf(spec -> spec instanceof KeySpec.Unknown);
         for (var word : words) {
             specs.add(new KeySpec.Behind(word, from));
         }
-        this.layout = KeyLayout.of(specs);
+        this.keyLayout = KeyLayout.of(specs);
         return this;
     }
 
     /// The command uses keys that are not among its arguments, in any slot. So all slots are locked while it runs,
     /// except in cluster mode.
-    public Declaration looksElsewhere() {
-        looksElsewhere = true;
+    public Declaration usesUndeclaredKeys() {
+        usesUndeclaredKeys = true;
         return this;
     }
 
@@ -132,32 +132,33 @@ public final class Declaration {
 
     /// Sets the test for whether a particular call of a command with [Flag#MAY_REPLICATE] may replicate. By default,
     /// every call may.
-    public Declaration replicatesIf(Predicate<Call> does) {
-        replicates = does;
+    public Declaration replicatesIf(Predicate<Call> condition) {
+        mayCallReplicate = condition;
         return this;
     }
 
-    /// Tells clients that the keys are the first half of the arguments after a word, as in XREAD. Needs [#keys] as
-    /// well, like [#keysAfterKeywords].
+    /// Tells clients that the keys are the first half of the arguments after a word, as in XREAD. Needs
+    /// [#keysFoundBy] as well, like [#keysAfterKeywords].
     ///
     /// @param from index of the first argument that may be the word
-    public Declaration keysAfter(String word, int from) {
-        this.layout = KeyLayout.of(List.of(new KeySpec.HalfAfter(word, from)));
+    public Declaration keysInFirstHalfAfter(String word, int from) {
+        this.keyLayout = KeyLayout.of(List.of(new KeySpec.HalfAfter(word, from)));
         return this;
     }
 
-    /// Tells clients that all arguments after a word are keys. Needs [#keys] as well, like [#keysAfterKeywords].
-    public Declaration keysAtEnd(String word) {
-        var specs = new ArrayList<>(layout().specs());
+    /// Tells clients that all arguments after a word are keys. Needs [#keysFoundBy] as well, like
+    /// [#keysAfterKeywords].
+    public Declaration keysAtEndAfter(String word) {
+        var specs = new ArrayList<>(keyLayout().specs());
         specs.removeIf(spec -> spec instanceof KeySpec.Unknown);
         specs.add(new KeySpec.Rest(word));
-        this.layout = KeyLayout.of(specs);
+        this.keyLayout = KeyLayout.of(specs);
         return this;
     }
 
     /// Ends the declaration of a command that only holds subcommands.
-    public Command only() {
-        onlyHolds = true;
+    public Command asContainer() {
+        isContainer = true;
         return by(call -> {
             throw CommandException.wrongNumberOfArguments(syntax.name());
         });
@@ -165,15 +166,16 @@ public final class Declaration {
 
     /// Ends the declaration with the method that runs the command.
     ///
-    /// @throws IllegalArgumentException if the keys do not follow from the syntax and [#keys] was not called
+    /// @throws IllegalArgumentException if the keys do not follow from the syntax and [#keysFoundBy] was not
+    ///     called
     public Command by(Handler handler) {
-        var found = layout();
-        if (finder == null && !found.specs().stream().allMatch(KeySpec::isExact)) {
+        var found = keyLayout();
+        if (customKeyFinder == null && !found.specs().stream().allMatch(KeySpec::isExact)) {
             throw new IllegalArgumentException("the keys do not follow from the syntax, add .keys(…): " + syntax);
         }
-        if (!accesses.isEmpty() && accesses.size() != found.specs().size()) {
+        if (!keyAccesses.isEmpty() && keyAccesses.size() != found.specs().size()) {
             throw new IllegalArgumentException(found.specs().size() + " key specifications, but .access(…) has "
-                    + accesses.size() + ": " + syntax);
+                    + keyAccesses.size() + ": " + syntax);
         }
         return new Command(this, handler);
     }
@@ -182,17 +184,17 @@ public final class Declaration {
         return arity == 0 ? syntax.arity() : arity;
     }
 
-    List<KeyAccess> accesses() {
-        if (!accesses.isEmpty()) {
-            return accesses;
+    List<KeyAccess> keyAccesses() {
+        if (!keyAccesses.isEmpty()) {
+            return keyAccesses;
         }
-        return Collections.nCopies(layout().specs().size(), isWrite ? KeyAccess.UPDATES : KeyAccess.READS);
+        return Collections.nCopies(keyLayout().specs().size(), isWrite ? KeyAccess.UPDATES : KeyAccess.READS);
     }
 
-    KeyLayout layout() {
-        if (layout == null) {
-            layout = syntax.keys();
+    KeyLayout keyLayout() {
+        if (keyLayout == null) {
+            keyLayout = syntax.keyLayout();
         }
-        return layout;
+        return keyLayout;
     }
 }

@@ -9,10 +9,10 @@ import java.util.function.Consumer;
 public interface DispatchControl {
     /// Atomically runs the commands that the session has queued since MULTI. Replies with the array of their replies,
     /// or with nil if a watched key was changed.
-    void runQueued(Session session);
+    void runTransaction(Session session);
 
     /// Discards the session's queued commands and unwatches its keys.
-    void discard(Session session);
+    void discardTransaction(Session session);
 
     /// Watches a key of the call's database for the session. The key's slot is locked.
     void watch(Session session, Slice key);
@@ -24,7 +24,7 @@ public interface DispatchControl {
     /// when a retry succeeds, at the timeout, or when the wait is ended. Clients that wait for one key are served
     /// in the order in which they came. Call it only if [Call#mayAwaitKeys()], with the locks of the keys held,
     /// after nothing was found in them.
-    void await(Call call, AwaitedKeys awaited);
+    void blockOnKeys(Call call, AwaitedKeys awaited);
 
     /// Runs the body of a script atomically: all its changes are one record of the journal. The caller holds the slot
     /// locks of the declared keys, or all slot locks.
@@ -46,10 +46,10 @@ public interface DispatchControl {
     }
 
     /// Shows a command to monitors before it runs, for a command that runs others.
-    default void monitored(Call call) {}
+    default void sendToMonitors(Call call) {}
 
-    /// The most work that a command may do on its event loop, in the steps of [Call#expect(long)]. Never less than
-    /// [Call#STEPS_ON_LOOP_MAX].
+    /// The most work that a command may do on its event loop, in the steps of [Call#expectWork(long)]. Never less
+    /// than [Call#STEPS_ON_LOOP_MAX].
     default long stepsOnLoopMax() {
         return Call.STEPS_ON_LOOP_MAX;
     }
@@ -59,7 +59,7 @@ public interface DispatchControl {
     default void handOffLoop() {}
 
     /// Whether the event loop has been handed off for another command, so that this one cannot do the same.
-    default boolean isStandby() {
+    default boolean isLoopHandedOff() {
         return false;
     }
 
@@ -67,15 +67,15 @@ public interface DispatchControl {
     /// may hold the lock already.
     ///
     /// @throws CommandException if a slow command holds the lock
-    default void withSlot(Call call, int slot, Runnable task) {
+    default void runWithSlotLocked(Call call, int slot, Runnable task) {
         throw CommandException.error("Only clients can read a slot");
     }
 
     /// Swaps all keys of two databases. Every slot is locked.
-    void exchange(int one, int other);
+    void swapDatabases(int one, int other);
 
     /// Notes that the call has changed something other than keys, which must be journalled. Every slot is locked.
-    void changed();
+    void markNonKeyChange();
 
     /// Empties one database, or all of them for −1. Every slot is locked.
     void flush(int database);

@@ -12,10 +12,10 @@ public interface Family {
     }
 
     /// A family without some of its commands.
-    record Without(Family whole, Set<String> names) implements Family {
+    record Without(Family fullFamily, Set<String> excludedNames) implements Family {
         @Override
         public Group group() {
-            return whole.group();
+            return fullFamily.group();
         }
     }
 }

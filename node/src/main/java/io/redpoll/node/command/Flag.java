@@ -47,15 +47,15 @@ public enum Flag {
     /// The command may be called without keys.
     NO_MANDATORY_KEYS("no_mandatory_keys");
 
-    private final String word;
+    private final String protocolName;
 
-    Flag(String word) {
-        this.word = word;
+    Flag(String protocolName) {
+        this.protocolName = protocolName;
     }
 
     /// As COMMAND INFO spells it.
-    public String word() {
-        return word;
+    public String protocolName() {
+        return protocolName;
     }
 
     /// As the golden file and COMMAND DOCS spell it.

@@ -36,7 +36,7 @@ public enum Group {
     }
 
     /// As COMMAND DOCS spells it.
-    public String word() {
+    public String protocolName() {
         return Ascii.toLowerCase(name()).replace('_', '-');
     }
 }

@@ -33,28 +33,28 @@ public enum KeyAccess {
     /// Accesses no key: the argument is only routed like one.
     NAMES("not_key");
 
-    private final String words;
+    private final String flags;
 
-    KeyAccess(String words) {
-        this.words = words;
+    KeyAccess(String flags) {
+        this.flags = flags;
     }
 
     /// Whether the command returns or uses stored data, which needs the permission to read the key.
     public boolean readsData() {
-        return words.contains("access");
+        return flags.contains("access");
     }
 
     /// Whether the command changes stored data, which needs the permission to write the key.
     public boolean changesData() {
-        return addsData() || words.contains("delete");
+        return addsData() || flags.contains("delete");
     }
 
     boolean addsData() {
-        return words.contains("insert") || words.contains("update");
+        return flags.contains("insert") || flags.contains("update");
     }
 
     /// As COMMAND INFO spells it.
-    public List<String> words() {
-        return List.of(words.split(" "));
+    public List<String> flagNames() {
+        return List.of(flags.split(" "));
     }
 }

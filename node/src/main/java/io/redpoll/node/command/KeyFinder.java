@@ -47,13 +47,13 @@ public final class KeyFinder {
     }
 
     private static boolean findCounted(Counted counted, Arguments call, KeyAccess access, KeyPositions into) {
-        var number = call.at(counted.count());
+        var number = call.at(counted.numkeysIndex());
         long keys = number.isLong() ? number.toLong() : -1;
-        if (keys < 0 || keys > call.count() || counted.count() + keys * counted.step() >= call.count()) {
+        if (keys < 0 || keys > call.count() || counted.numkeysIndex() + keys * counted.step() >= call.count()) {
             return false;
         }
         for (int i = 0; i < keys; i++) {
-            into.add(counted.count() + 1 + i * counted.step(), access);
+            into.add(counted.numkeysIndex() + 1 + i * counted.step(), access);
         }
         return true;
     }

@@ -8,20 +8,20 @@ import java.util.List;
 
 /// The key specifications that follow from a syntax, and their short form: first, last and step.
 ///
-/// @param first position of the first key, or 0 if no position is fixed
-/// @param last position of the last key; negative counts from the end
+/// @param firstKey position of the first key, or 0 if no position is fixed
+/// @param lastKey position of the last key; negative counts from the end
 /// @param isMovable whether the short form does not describe all keys
-record KeyLayout(List<KeySpec> specs, int first, int last, int step, boolean isMovable) {
-    static KeyLayout of(List<Argument> arguments, int nameCount) {
+record KeyLayout(List<KeySpec> specs, int firstKey, int lastKey, int keyStep, boolean isMovable) {
+    static KeyLayout of(List<Argument> arguments, int nameWordCount) {
         var specs = new ArrayList<KeySpec>();
-        int position = nameCount;
+        int position = nameWordCount;
         boolean isFixed = true;
         for (int i = 0; i < arguments.size(); i++) {
             var argument = arguments.get(i);
-            if (argument.holdsKey()) {
-                specs.add(isFixed ? spec(arguments, i, position) : new Unknown());
+            if (argument.containsKey()) {
+                specs.add(isFixed ? specOfArgument(arguments, i, position) : new Unknown());
             }
-            isFixed &= argument.isFixed();
+            isFixed &= argument.hasFixedWordCount();
             position += argument.wordsMin();
         }
         return of(specs);
@@ -33,23 +33,23 @@ record KeyLayout(List<KeySpec> specs, int first, int last, int step, boolean isM
         return new KeyLayout(List.copyOf(specs), brief.first(), brief.last(), brief.step(), isMovable);
     }
 
-    private static KeySpec spec(List<Argument> arguments, int index, int position) {
+    private static KeySpec specOfArgument(List<Argument> arguments, int index, int position) {
         var argument = arguments.get(index);
         if (argument.type() == ArgumentType.KEY && argument.token() == null && argument.isMultiple()) {
-            if (isCounted(arguments, index)) {
+            if (followsNumkeys(arguments, index)) {
                 return new Counted(position - 1);
             }
             return specOfRepeatedKeys(arguments, index, position, 1);
         }
-        if (argument.type() == ArgumentType.KEY && argument.isFixed()) {
+        if (argument.type() == ArgumentType.KEY && argument.hasFixedWordCount()) {
             return new Range(position + (argument.token() == null ? 0 : 1), 0, 1);
         }
         if (argument.type() == ArgumentType.BLOCK && argument.isMultiple() && argument.token() == null) {
             var parts = argument.parts();
             if (parts.getFirst().type() == ArgumentType.KEY
-                    && parts.stream().allMatch(Argument::isFixed)
-                    && parts.stream().filter(Argument::holdsKey).count() == 1) {
-                return isCounted(arguments, index)
+                    && parts.stream().allMatch(Argument::hasFixedWordCount)
+                    && parts.stream().filter(Argument::containsKey).count() == 1) {
+                return followsNumkeys(arguments, index)
                         ? new Counted(position - 1, argument.wordsPerOccurrence())
                         : specOfRepeatedKeys(arguments, index, position, argument.wordsPerOccurrence());
             }
@@ -57,13 +57,13 @@ record KeyLayout(List<KeySpec> specs, int first, int last, int step, boolean isM
         return new Unknown();
     }
 
-    private static boolean isCounted(List<Argument> arguments, int index) {
+    private static boolean followsNumkeys(List<Argument> arguments, int index) {
         return index > 0 && arguments.get(index - 1).name().equals("numkeys");
     }
 
     private static KeySpec specOfRepeatedKeys(List<Argument> arguments, int index, int position, int step) {
         var rest = arguments.subList(index + 1, arguments.size());
-        if (!rest.stream().allMatch(Argument::isFixed)) {
+        if (!rest.stream().allMatch(Argument::hasFixedWordCount)) {
             return new Unknown();
         }
         return new Range(
@@ -74,7 +74,7 @@ record KeyLayout(List<KeySpec> specs, int first, int last, int step, boolean isM
     private static Range shortForm(List<KeySpec> specs) {
         var none = new Range(0, 0, 0);
         if (specs.size() == 1 && specs.getFirst() instanceof Range range) {
-            return absolute(range);
+            return withAbsoluteLast(range);
         }
         int first = 0;
         int last = 0;
@@ -82,7 +82,7 @@ record KeyLayout(List<KeySpec> specs, int first, int last, int step, boolean isM
             if (!(spec instanceof Range range)) {
                 continue;
             }
-            var here = absolute(range);
+            var here = withAbsoluteLast(range);
             if (here.step() != 1 || (first > 0 && here.first() != last + 1)) {
                 return none;
             }
@@ -92,7 +92,7 @@ record KeyLayout(List<KeySpec> specs, int first, int last, int step, boolean isM
         return first == 0 ? none : new Range(first, last, 1);
     }
 
-    private static Range absolute(Range range) {
+    private static Range withAbsoluteLast(Range range) {
         return new Range(range.first(), range.last() < 0 ? range.last() : range.first() + range.last(), range.step());
     }
 }

@@ -8,18 +8,18 @@ import java.util.Arrays;
 /// than one.
 public final class KeyPositions {
     /// An array for more runs than this is not kept for the next call.
-    private static final int KEPT_MAX = 64;
+    private static final int RETAINED_RUNS_MAX = 64;
 
     private static final class Run {
         /// The number of keys in earlier runs.
-        int start;
+        int firstKeyIndex;
 
-        int position;
+        int firstPosition;
         int step;
         KeyAccess access = KeyAccess.NAMES;
 
-        int at(int nth) {
-            return position + (nth - start) * step;
+        int positionOf(int keyIndex) {
+            return firstPosition + (keyIndex - firstKeyIndex) * step;
         }
     }
 
@@ -30,8 +30,8 @@ public final class KeyPositions {
     public void clear() {
         count = 0;
         runCount = 0;
-        if (runs.length > KEPT_MAX) {
-            runs = Arrays.copyOf(runs, KEPT_MAX);
+        if (runs.length > RETAINED_RUNS_MAX) {
+            runs = Arrays.copyOf(runs, RETAINED_RUNS_MAX);
         }
     }
 
@@ -39,22 +39,22 @@ public final class KeyPositions {
         return count;
     }
 
-    /// The index among the arguments of the `nth` key, from 0.
-    public int at(int nth) {
-        return runOf(nth).at(nth);
+    /// The index among the arguments of the `keyIndex` key, from 0.
+    public int positionOf(int keyIndex) {
+        return runOf(keyIndex).positionOf(keyIndex);
     }
 
-    /// What the command does to the `nth` key, from 0.
-    public KeyAccess access(int nth) {
-        return runOf(nth).access;
+    /// What the command does to the `keyIndex` key, from 0.
+    public KeyAccess accessOf(int keyIndex) {
+        return runOf(keyIndex).access;
     }
 
-    private Run runOf(int nth) {
+    private Run runOf(int keyIndex) {
         int low = 0;
         int high = runCount - 1;
         while (low < high) {
             int middle = (low + high + 1) >>> 1;
-            if (runs[middle].start <= nth) {
+            if (runs[middle].firstKeyIndex <= keyIndex) {
                 low = middle;
             } else {
                 high = middle - 1;
@@ -71,10 +71,10 @@ public final class KeyPositions {
     }
 
     private boolean tryExtend(Run run, int position, KeyAccess access) {
-        if (count == run.start + 1) {
-            run.step = position - run.position;
+        if (count == run.firstKeyIndex + 1) {
+            run.step = position - run.firstPosition;
         }
-        return run.access == access && run.at(count) == position;
+        return run.access == access && run.positionOf(count) == position;
     }
 
     private void beginRun(int position, KeyAccess access) {
@@ -85,8 +85,8 @@ public final class KeyPositions {
             }
         }
         var run = runs[runCount++];
-        run.start = count;
-        run.position = position;
+        run.firstKeyIndex = count;
+        run.firstPosition = position;
         run.access = access;
     }
 }

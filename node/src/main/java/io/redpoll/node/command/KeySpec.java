@@ -11,26 +11,26 @@ sealed interface KeySpec {
 
     /// The keys that follow an argument with their number, such as `numkeys`.
     ///
-    /// @param count the index of the argument that holds the number of keys
+    /// @param numkeysIndex the index of the argument that holds the number of keys
     /// @param step the distance from key to key: 2 if each key is followed by a value
-    record Counted(int count, int step) implements KeySpec {
-        Counted(int count) {
-            this(count, 1);
+    record Counted(int numkeysIndex, int step) implements KeySpec {
+        Counted(int numkeysIndex) {
+            this(numkeysIndex, 1);
         }
     }
 
     /// One key, right after a keyword.
     ///
-    /// @param from the index of the argument at which the search for the keyword starts
-    record Behind(String word, int from) implements KeySpec {}
+    /// @param searchStart the index of the argument at which the search for the keyword starts
+    record Behind(String keyword, int searchStart) implements KeySpec {}
 
     /// Keys are the first half of the arguments after a word.
     ///
-    /// @param from index of the first argument that may be the word
-    record HalfAfter(String word, int from) implements KeySpec {}
+    /// @param searchStart index of the first argument that may be the word
+    record HalfAfter(String keyword, int searchStart) implements KeySpec {}
 
     /// Keys are all arguments after a word. The word is searched from the end, as in MIGRATE.
-    record Rest(String word) implements KeySpec {}
+    record Rest(String keyword) implements KeySpec {}
 
     /// Only the command's own method can find the keys.
     record Unknown() implements KeySpec {}

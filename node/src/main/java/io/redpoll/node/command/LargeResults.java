@@ -10,50 +10,50 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class LargeResults {
     static final LargeResults OF_PROCESS = new LargeResults(MemoryCeiling.PROCESS, MonotonicClock.SYSTEM);
 
-    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /// How long results may not grow, so that the write can fill its memory first.
-    private static final long STOP_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long GROWTH_PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// While a larger write fills its memory, new results could take more than the margin of the ceiling.
     private static final long QUICK_WRITE_BYTES_MAX = 16 << 20;
 
     private final MemoryCeiling ceiling;
     private final MonotonicClock clock;
-    private final AtomicInteger count = new AtomicInteger();
-    private volatile long stoppedUntilNs;
+    private final AtomicInteger heldResults = new AtomicInteger();
+    private volatile long growthPausedUntilNs;
 
     LargeResults(MemoryCeiling ceiling, MonotonicClock clock) {
         this.ceiling = ceiling;
         this.clock = clock;
-        this.stoppedUntilNs = clock.nowNs();
+        this.growthPausedUntilNs = clock.nowNs();
     }
 
     /// The caller must not wait for a slot lock until it calls [#end()].
     void begin() {
-        count.incrementAndGet();
+        heldResults.incrementAndGet();
     }
 
     void end() {
-        count.decrementAndGet();
+        heldResults.decrementAndGet();
     }
 
     boolean isAnyHeld() {
-        return count.get() > 0;
+        return heldResults.get() > 0;
     }
 
     boolean mayGrow() {
-        return clock.nowNs() - stoppedUntilNs >= 0;
+        return clock.nowNs() - growthPausedUntilNs >= 0;
     }
 
     /// Waits until no result is left, or until the process has room for the write and for their growth meanwhile.
     void awaitRoom(long bytes) {
-        while (count.get() > 0 && ceiling.bytesUntilNearCeiling() < (1L + count.get()) * bytes) {
-            stoppedUntilNs = clock.nowNs() + STOP_NS;
-            clock.parkNs(this, POLL_NS);
+        while (heldResults.get() > 0 && ceiling.bytesUntilNearCeiling() < (1L + heldResults.get()) * bytes) {
+            growthPausedUntilNs = clock.nowNs() + GROWTH_PAUSE_NS;
+            clock.parkNs(this, POLL_INTERVAL_NS);
         }
         if (bytes > QUICK_WRITE_BYTES_MAX && ceiling.bytesUntilNearCeiling() < 4 * bytes) {
-            stoppedUntilNs = clock.nowNs() + STOP_NS;
+            growthPausedUntilNs = clock.nowNs() + GROWTH_PAUSE_NS;
         }
     }
 }

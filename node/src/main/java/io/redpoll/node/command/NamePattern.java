@@ -6,13 +6,13 @@ import io.redpoll.platform.bytes.Slice;
 /// A glob pattern that a command matches against many names. It counts the compared bytes, and moves the command to a
 /// worker thread if they are too many for an event loop. Use it only before the command changes anything.
 public final class NamePattern {
-    /// About how many bytes are compared in one step of [Call#expect(long)].
+    /// About how many bytes are compared in one step of [Call#expectWork(long)].
     private static final int BYTES_IN_A_STEP = 50;
 
     private final Call call;
     private final Slice pattern;
     private final boolean ignoresCase;
-    private long compared;
+    private long comparedBytes;
 
     /// @param ignoresCase whether ASCII letters match in either case
     public NamePattern(Call call, Slice pattern, boolean ignoresCase) {
@@ -23,8 +23,8 @@ public final class NamePattern {
 
     public boolean matches(Slice name) {
         int result = Glob.matchAndCountBytes(pattern, name, ignoresCase, Glob.REPEATED_COMPARISONS_MAX);
-        compared += Math.abs(result);
-        call.expect(compared / BYTES_IN_A_STEP);
+        comparedBytes += Math.abs(result);
+        call.expectWork(comparedBytes / BYTES_IN_A_STEP);
         return result > 0;
     }
 }

@@ -16,20 +16,20 @@ final class NameTable<T> {
     /// The longest name that can be found.
     static final int LENGTH_MAX = 24;
 
-    private static final int WORDS = 4;
+    private static final int LONGS_PER_NAME = 4;
 
     private final @Nullable T[] values;
-    private final long[] words;
+    private final long[] packedNames;
     private final int mask;
 
     /// @param nameOf the name by which a value is found. Error messages show the value itself
     @SuppressWarnings("unchecked") // the array never leaves this class
-    NameTable(List<T> all, Function<T, String> nameOf) {
-        int size = Integer.highestOneBit(Math.max(4, all.size()) * 4);
+    NameTable(List<T> entries, Function<T, String> nameOf) {
+        int size = Integer.highestOneBit(Math.max(4, entries.size()) * 4);
         values = (@Nullable T[]) new Object[size];
-        words = new long[size * WORDS];
+        packedNames = new long[size * LONGS_PER_NAME];
         mask = size - 1;
-        for (var value : all) {
+        for (var value : entries) {
             add(Slice.of(nameOf.apply(value)), value);
         }
     }
@@ -39,9 +39,9 @@ final class NameTable<T> {
         if (length == 0 || length > LENGTH_MAX) {
             throw new IllegalArgumentException(value + ": a name has 1 to " + LENGTH_MAX + " bytes");
         }
-        long first = first(name.address(), length);
-        long middle = middle(name.address(), length);
-        long last = last(name.address(), length);
+        long first = firstEightBytes(name.address(), length);
+        long middle = middleEightBytes(name.address(), length);
+        long last = lastEightBytes(name.address(), length);
         int at = homeIndex(first, last, length);
         while (values[at] != null) {
             if (matches(at, first, middle, last, length)) {
@@ -50,10 +50,10 @@ final class NameTable<T> {
             at = (at + 1) & mask;
         }
         values[at] = value;
-        words[at * WORDS] = first;
-        words[at * WORDS + 1] = middle;
-        words[at * WORDS + 2] = last;
-        words[at * WORDS + 3] = length;
+        packedNames[at * LONGS_PER_NAME] = first;
+        packedNames[at * LONGS_PER_NAME + 1] = middle;
+        packedNames[at * LONGS_PER_NAME + 2] = last;
+        packedNames[at * LONGS_PER_NAME + 3] = length;
     }
 
     @Nullable
@@ -62,9 +62,9 @@ final class NameTable<T> {
         if (length == 0 || length > LENGTH_MAX) {
             return null;
         }
-        long first = first(name.address(), length);
-        long middle = middle(name.address(), length);
-        long last = last(name.address(), length);
+        long first = firstEightBytes(name.address(), length);
+        long middle = middleEightBytes(name.address(), length);
+        long last = lastEightBytes(name.address(), length);
         int at = homeIndex(first, last, length);
         while (values[at] != null) {
             if (matches(at, first, middle, last, length)) {
@@ -76,11 +76,11 @@ final class NameTable<T> {
     }
 
     private boolean matches(int at, long first, long middle, long last, int length) {
-        int word = at * WORDS;
-        return words[word] == first
-                && words[word + 1] == middle
-                && words[word + 2] == last
-                && words[word + 3] == length;
+        int word = at * LONGS_PER_NAME;
+        return packedNames[word] == first
+                && packedNames[word + 1] == middle
+                && packedNames[word + 2] == last
+                && packedNames[word + 3] == length;
     }
 
     private int homeIndex(long first, long last, int length) {
@@ -88,26 +88,26 @@ final class NameTable<T> {
         return (int) (mixed >>> 40) & mask;
     }
 
-    private static long first(long address, int length) {
+    private static long firstEightBytes(long address, int length) {
         if (length >= 8) {
-            return fold(Memory.getLong(address));
+            return toLowerCase(Memory.getLong(address));
         }
         long bytes = 0;
         for (int i = length - 1; i >= 0; i--) {
             bytes = bytes << 8 | (Memory.getByte(address + i) & 0xff);
         }
-        return fold(bytes);
+        return toLowerCase(bytes);
     }
 
-    private static long middle(long address, int length) {
-        return length > 16 ? fold(Memory.getLong(address + 8)) : 0;
+    private static long middleEightBytes(long address, int length) {
+        return length > 16 ? toLowerCase(Memory.getLong(address + 8)) : 0;
     }
 
-    private static long last(long address, int length) {
-        return length > 8 ? fold(Memory.getLong(address + length - 8)) : 0;
+    private static long lastEightBytes(long address, int length) {
+        return length > 8 ? toLowerCase(Memory.getLong(address + length - 8)) : 0;
     }
 
-    private static long fold(long bytes) {
+    private static long toLowerCase(long bytes) {
         long low = bytes & 0x7f7f_7f7f_7f7f_7f7fL;
         long fromA = low + 0x3f3f_3f3f_3f3f_3f3fL; // 0x80 − 'A': the highest bit is set from A on
         long afterZ = low + 0x2525_2525_2525_2525L; // 0x7f − 'Z': the highest bit is set after Z

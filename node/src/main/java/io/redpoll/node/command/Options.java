@@ -14,40 +14,40 @@ import io.redpoll.proto.resp.Arguments;
 ///     }
 public final class Options {
     private final Arguments call;
-    private int at;
+    private int currentIndex;
 
     /// Each call object has one instance, which is reused for every command.
     Options(Arguments call) {
         this.call = call;
     }
 
-    Options from(int index) {
-        at = index - 1;
+    Options startAt(int index) {
+        currentIndex = index - 1;
         return this;
     }
 
     /// Moves to the next argument; false at the end.
     public boolean next() {
-        return ++at < call.count();
+        return ++currentIndex < call.count();
     }
 
     /// Whether the current argument is the word, in any case.
     public boolean is(String word) {
-        return call.at(at).is(word);
+        return call.at(currentIndex).is(word);
     }
 
     /// Position of the current argument in the call.
     public int index() {
-        return at;
+        return currentIndex;
     }
 
     public Slice current() {
-        return call.at(at);
+        return call.at(currentIndex);
     }
 
     /// Whether `count` more arguments follow the current one.
-    public boolean has(int count) {
-        return at + count < call.count();
+    public boolean hasMore(int count) {
+        return currentIndex + count < call.count();
     }
 
     /// Moves to the next argument and returns it.
@@ -57,13 +57,13 @@ public final class Options {
         if (!next()) {
             throw CommandException.SYNTAX;
         }
-        return call.at(at);
+        return call.at(currentIndex);
     }
 
     /// Moves to the next argument and returns it as a number.
     ///
     /// @throws CommandException `SYNTAX` if there is none, `NOT_AN_INTEGER` if it is not a number
-    public long number() {
+    public long nextLong() {
         var value = value();
         if (!value.isLong()) {
             throw CommandException.NOT_AN_INTEGER;
@@ -73,11 +73,11 @@ public final class Options {
 
     /// Moves to the next argument and returns it as a non-negative integer.
     ///
-    /// @param otherwise the error to throw if the argument is not such a number
-    public long naturalNumber(CommandException otherwise) {
+    /// @param errorIfInvalid the error to throw if the argument is not such a number
+    public long nextNonNegativeLong(CommandException errorIfInvalid) {
         var value = value();
         if (!value.isLong() || value.toLong() < 0) {
-            throw otherwise;
+            throw errorIfInvalid;
         }
         return value.toLong();
     }

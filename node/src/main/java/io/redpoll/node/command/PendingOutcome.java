@@ -27,13 +27,13 @@ public final class PendingOutcome implements Waiting {
     /// Like [#await(Call, Supplier)].
     ///
     /// @param dataBytes the heap memory that the work keeps, in addition to the call's arguments
-    /// @param success writes the reply if the outcome is null
+    /// @param writeSuccessReply writes the reply if the outcome is null
     public static void await(
             Call call,
             long dataBytes,
             Supplier<CompletableFuture<@Nullable String>> task,
-            Consumer<RespWriter> success) {
-        var work = BackgroundWork.begin(dataBytes + call.requireShort(1));
+            Consumer<RespWriter> writeSuccessReply) {
+        var work = BackgroundWork.begin(dataBytes + call.requireArgumentsFitHeap(1));
         CompletableFuture<@Nullable String> outcome;
         try {
             outcome = task.get();
@@ -45,20 +45,20 @@ public final class PendingOutcome implements Waiting {
         var reason = outcome.exceptionally(failure -> "the sentinels do not answer: " + ErrorText.of(failure));
         if (session.isOffloaded()) {
             var _ = reason.thenRun(work::end);
-            write(session.reply(), join(reason), success);
+            write(session.reply(), awaitOnWorker(reason), writeSuccessReply);
             return;
         }
         var waiting = new PendingOutcome();
-        session.await(waiting);
+        session.beginWait(waiting);
         var ignored = reason.thenAccept(refusal -> work.endWithReply(session.connection(), () -> {
             if (!waiting.isCancelled) {
-                session.replyAndWake(reply -> write(reply, refusal, success));
+                session.replyAndWake(reply -> write(reply, refusal, writeSuccessReply));
             }
         }));
     }
 
     /// Waits on a worker thread, which is interrupted when the node shuts down.
-    private static @Nullable String join(CompletableFuture<@Nullable String> reason) {
+    private static @Nullable String awaitOnWorker(CompletableFuture<@Nullable String> reason) {
         try {
             return reason.get();
         } catch (InterruptedException closing) {
@@ -69,9 +69,9 @@ public final class PendingOutcome implements Waiting {
         }
     }
 
-    private static void write(RespWriter reply, @Nullable String reason, Consumer<RespWriter> success) {
+    private static void write(RespWriter reply, @Nullable String reason, Consumer<RespWriter> writeSuccessReply) {
         if (reason == null) {
-            success.accept(reply);
+            writeSuccessReply.accept(reply);
         } else {
             reply.error("ERR " + reason);
         }

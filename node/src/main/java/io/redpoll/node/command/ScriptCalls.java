@@ -45,7 +45,7 @@ public interface ScriptCalls {
 
     /// Sets whether the following commands go to the journal, and so to the append-only file and to replicas. This is
     /// on when a script begins.
-    void propagate(boolean does);
+    void setPropagating(boolean isPropagating);
 
     /// Makes all further writes of the script fail, so that it can be killed. Safe for any thread.
     ///
@@ -56,10 +56,10 @@ public interface ScriptCalls {
     boolean mayRestart();
 
     /// Whether all commands so far used declared keys only.
-    boolean staysWithinKeys();
+    boolean usedOnlyDeclaredKeys();
 
     /// When the script began, by `System.nanoTime()`.
-    long startedNs();
+    long startedAtNs();
 
     /// Nanoseconds since the script began, including the time of its commands so far.
     long elapsedNs();

@@ -15,7 +15,7 @@ public record ScriptFlags(
         boolean allowOom,
         boolean allowStale,
         boolean noCluster,
-        boolean crossesSlots) {
+        boolean allowCrossSlotKeys) {
     /// The most parts into which a script's first line or its list of flags is split. The rest stays in the last part,
     /// which is then invalid.
     public static final int WORDS_MAX = 256;
@@ -28,20 +28,20 @@ public record ScriptFlags(
     /// Returns a copy with one more flag, given by its name, such as `no-writes`.
     ///
     /// @throws IllegalArgumentException if there is no such flag
-    public ScriptFlags with(String word) {
-        return switch (word) {
-            case "no-writes" -> new ScriptFlags(isDeclared, true, allowOom, allowStale, noCluster, crossesSlots);
-            case "allow-oom" -> new ScriptFlags(isDeclared, noWrites, true, allowStale, noCluster, crossesSlots);
-            case "allow-stale" -> new ScriptFlags(isDeclared, noWrites, allowOom, true, noCluster, crossesSlots);
-            case "no-cluster" -> new ScriptFlags(isDeclared, noWrites, allowOom, allowStale, true, crossesSlots);
+    public ScriptFlags withFlag(String flagName) {
+        return switch (flagName) {
+            case "no-writes" -> new ScriptFlags(isDeclared, true, allowOom, allowStale, noCluster, allowCrossSlotKeys);
+            case "allow-oom" -> new ScriptFlags(isDeclared, noWrites, true, allowStale, noCluster, allowCrossSlotKeys);
+            case "allow-stale" -> new ScriptFlags(isDeclared, noWrites, allowOom, true, noCluster, allowCrossSlotKeys);
+            case "no-cluster" -> new ScriptFlags(isDeclared, noWrites, allowOom, allowStale, true, allowCrossSlotKeys);
             case "allow-cross-slot-keys" ->
                 new ScriptFlags(isDeclared, noWrites, allowOom, allowStale, noCluster, true);
-            default -> throw new IllegalArgumentException(word);
+            default -> throw new IllegalArgumentException(flagName);
         };
     }
 
     /// The words that were given, as FUNCTION LIST shows them.
-    public List<String> words() {
+    public List<String> flagNames() {
         var words = new ArrayList<String>();
         if (noWrites) {
             words.add("no-writes");
@@ -55,7 +55,7 @@ public record ScriptFlags(
         if (noCluster) {
             words.add("no-cluster");
         }
-        if (crossesSlots) {
+        if (allowCrossSlotKeys) {
             words.add("allow-cross-slot-keys");
         }
         return words;
@@ -64,7 +64,7 @@ public record ScriptFlags(
     /// Reads the first line of a script, which begins with `#!`.
     ///
     /// @throws CommandException if it names another engine or an unknown flag
-    public static ScriptFlags ofFirstLine(String line) {
+    public static ScriptFlags parseShebang(String line) {
         var words = line.substring(2).trim().split("[ \\t\\r]+", WORDS_MAX);
         if (words[0].isEmpty()) {
             throw CommandException.error("Invalid engine in script shebang");
@@ -82,7 +82,7 @@ public record ScriptFlags(
                     continue;
                 }
                 try {
-                    flags = flags.with(word);
+                    flags = flags.withFlag(word);
                 } catch (IllegalArgumentException unknown) {
                     throw CommandException.error("Unexpected flag in script shebang: " + word);
                 }

@@ -16,10 +16,10 @@ import java.util.regex.Pattern;
 /// an argument and a word in upper case is a keyword. A keyword belongs to the arguments right after it. `[ ]` marks an
 /// optional part, `< >` only groups, `|` separates alternatives, and `...` before a closing bracket repeats the
 /// bracket's content. `[key ...]` after `key` is one argument that may be repeated. In `numkeys key [key ...]`,
-/// `numkeys` is the number of keys. An argument is a string unless its name implies a type ([#USUAL]) or its type
-/// follows a colon: `timeout:double`, `destination:key`.
+/// `numkeys` is the number of keys. An argument is a string unless its name implies a type ([#TYPE_BY_ARGUMENT_NAME])
+/// or its type follows a colon: `timeout:double`, `destination:key`.
 public final class Syntax {
-    private static final Map<String, ArgumentType> USUAL = Map.ofEntries(
+    private static final Map<String, ArgumentType> TYPE_BY_ARGUMENT_NAME = Map.ofEntries(
             Map.entry("key", ArgumentType.KEY),
             Map.entry("pattern", ArgumentType.PATTERN),
             Map.entry("count", ArgumentType.INTEGER),
@@ -36,20 +36,20 @@ public final class Syntax {
             Map.entry("unix-time-seconds", ArgumentType.UNIX_TIME),
             Map.entry("unix-time-milliseconds", ArgumentType.UNIX_TIME));
 
-    private static final Pattern TOKENS = Pattern.compile("\\.\\.\\.|[\\[\\]<>|]|[^\\s\\[\\]<>|]+");
-    private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9_.-]*(\\|[a-z][a-z0-9_-]*)?");
+    private static final Pattern TOKEN_PATTERN = Pattern.compile("\\.\\.\\.|[\\[\\]<>|]|[^\\s\\[\\]<>|]+");
+    private static final Pattern NAME_PATTERN = Pattern.compile("[a-z][a-z0-9_.-]*(\\|[a-z][a-z0-9_-]*)?");
 
-    private static final Pattern ARGUMENT = Pattern.compile("[a-z][a-z0-9_-]*(:[a-z-]+)?");
-    private static final Pattern COUNT = Pattern.compile("\\bcount\\b");
+    private static final Pattern ARGUMENT_PATTERN = Pattern.compile("[a-z][a-z0-9_-]*(:[a-z-]+)?");
+    private static final Pattern COUNT_PATTERN = Pattern.compile("\\bcount\\b");
 
     private final String text;
     private final String name;
     private final List<String> tokens = new ArrayList<>();
-    private int next;
+    private int nextTokenIndex;
 
     private final List<Argument> arguments;
     private final int arity;
-    private final KeyLayout keys;
+    private final KeyLayout keyLayout;
     private final boolean takesCount;
 
     /// @throws IllegalArgumentException if the text does not have the format described above; the message says what is
@@ -58,22 +58,22 @@ public final class Syntax {
         this.text = text;
         int end = text.indexOf(' ');
         this.name = end < 0 ? text : text.substring(0, end);
-        if (!NAME.matcher(name).matches()) {
+        if (!NAME_PATTERN.matcher(name).matches()) {
             throw syntaxError("the name is not valid");
         }
-        var matcher = TOKENS.matcher(text).region(name.length(), text.length());
+        var matcher = TOKEN_PATTERN.matcher(text).region(name.length(), text.length());
         while (matcher.find()) {
             tokens.add(matcher.group());
         }
-        this.arguments = List.copyOf(sequence(false));
-        if (next < tokens.size()) {
-            throw syntaxError("'" + tokens.get(next) + "' closes nothing");
+        this.arguments = List.copyOf(readSequence(false));
+        if (nextTokenIndex < tokens.size()) {
+            throw syntaxError("'" + tokens.get(nextTokenIndex) + "' closes nothing");
         }
-        int wordsMin =
-                nameCount() + arguments.stream().mapToInt(Argument::wordsMin).sum();
-        this.arity = arguments.stream().allMatch(Argument::isFixed) ? wordsMin : -wordsMin;
-        this.keys = KeyLayout.of(arguments, nameCount());
-        this.takesCount = COUNT.matcher(hint()).find();
+        int wordsMin = nameWordCount()
+                + arguments.stream().mapToInt(Argument::wordsMin).sum();
+        this.arity = arguments.stream().allMatch(Argument::hasFixedWordCount) ? wordsMin : -wordsMin;
+        this.keyLayout = KeyLayout.of(arguments, nameWordCount());
+        this.takesCount = COUNT_PATTERN.matcher(argumentsHint()).find();
     }
 
     /// The command's name in lower case; `config|get` for a subcommand.
@@ -87,7 +87,7 @@ public final class Syntax {
     }
 
     /// The syntax after the name, for people: `redis-cli` and COMMAND HELP show it.
-    public String hint() {
+    public String argumentsHint() {
         return text.substring(name.length()).strip().replaceAll(":[a-z-]+", "");
     }
 
@@ -105,36 +105,36 @@ public final class Syntax {
         return arguments;
     }
 
-    KeyLayout keys() {
-        return keys;
+    KeyLayout keyLayout() {
+        return keyLayout;
     }
 
     /// How many words the name has: 2 for a subcommand, else 1.
-    int nameCount() {
+    int nameWordCount() {
         return name.indexOf('|') < 0 ? 1 : 2;
     }
 
     /// Reads arguments up to a closing bracket, or to a bar if `inBrackets`, or to the end.
-    private List<Argument> sequence(boolean inBrackets) {
+    private List<Argument> readSequence(boolean inBrackets) {
         var found = new ArrayList<Argument>();
-        while (next < tokens.size()) {
-            var token = tokens.get(next);
+        while (nextTokenIndex < tokens.size()) {
+            var token = tokens.get(nextTokenIndex);
             if (token.equals("]") || token.equals(">") || token.equals("...") || (inBrackets && token.equals("|"))) {
                 break;
             }
-            next++;
+            nextTokenIndex++;
             if (token.equals("[")) {
-                optional(found);
+                readOptional(found);
             } else if (token.equals("<")) {
-                found.add(oneOf(alternatives(">")));
+                found.add(oneOf(readAlternatives(">")));
             } else if (token.equals("|")) {
                 throw syntaxError("a bar stands alone");
-            } else if (isWord(token)) {
+            } else if (isKeyword(token)) {
                 found.add(readKeywordArguments(token));
             } else {
-                found.add(argument(token));
+                found.add(parseArgument(token));
             }
-            if (!inBrackets && peek("|")) {
+            if (!inBrackets && isNextToken("|")) {
                 readUnbracketedChoice(found);
             }
         }
@@ -143,49 +143,51 @@ public final class Syntax {
 
     /// Reads the rest of `[ … ]` and adds it as an optional argument. If it repeats the preceding arguments, marks
     /// those as repeatable instead.
-    private void optional(List<Argument> found) {
-        var choices = alternatives("]");
-        boolean repeats = tokens.get(next - 2).equals("...");
+    private void readOptional(List<Argument> found) {
+        var choices = readAlternatives("]");
+        boolean repeats = tokens.get(nextTokenIndex - 2).equals("...");
         if (repeats && choices.size() == 1 && tryMergeRepetition(found, choices.getFirst())) {
             return;
         }
-        var choice = oneOf(choices).optional();
-        found.add(repeats ? choice.multiple(choice.token() != null) : choice);
+        var choice = oneOf(choices).asOptional();
+        found.add(repeats ? choice.asMultiple(choice.token() != null) : choice);
     }
 
-    /// If `again` equals the arguments that were read last, merges both into one repeatable argument and returns true.
-    /// The keyword need not be repeated, as in `WEIGHTS weight [weight ...]`.
-    private static boolean tryMergeRepetition(List<Argument> found, List<Argument> again) {
+    /// If `repeated` equals the arguments that were read last, merges both into one repeatable argument and
+    /// returns true. The keyword need not be repeated, as in `WEIGHTS weight [weight ...]`.
+    private static boolean tryMergeRepetition(List<Argument> found, List<Argument> repeated) {
         if (found.isEmpty()) {
             return false;
         }
         var last = found.getLast();
-        if (again.size() == 1 && last.token() != null && last.withKeyword(null).equals(again.getFirst())) {
-            found.set(found.size() - 1, last.multiple(false));
+        if (repeated.size() == 1
+                && last.token() != null
+                && last.withKeyword(null).equals(repeated.getFirst())) {
+            found.set(found.size() - 1, last.asMultiple(false));
             return true;
         }
-        int begin = found.size() - again.size();
-        if (begin < 0 || !found.subList(begin, found.size()).equals(again)) {
+        int begin = found.size() - repeated.size();
+        if (begin < 0 || !found.subList(begin, found.size()).equals(repeated)) {
             return false;
         }
         found.subList(begin, found.size()).clear();
-        var one = blockOf(again);
-        found.add(one.multiple(one.token() != null));
+        var one = blockOf(repeated);
+        found.add(one.asMultiple(one.token() != null));
         return true;
     }
 
-    private List<List<Argument>> alternatives(String close) {
+    private List<List<Argument>> readAlternatives(String closingBracket) {
         var choices = new ArrayList<List<Argument>>();
         do {
-            var choice = sequence(true);
+            var choice = readSequence(true);
             if (choice.isEmpty()) {
                 throw syntaxError("there is an empty choice");
             }
             choices.add(choice);
         } while (tryConsume("|"));
         tryConsume("...");
-        if (!tryConsume(close)) {
-            throw syntaxError("'" + close + "' is missing");
+        if (!tryConsume(closingBracket)) {
+            throw syntaxError("'" + closingBracket + "' is missing");
         }
         return choices;
     }
@@ -194,11 +196,11 @@ public final class Syntax {
     private void readUnbracketedChoice(List<Argument> found) {
         var choices = new ArrayList<>(List.of(found.removeLast()));
         while (tryConsume("|")) {
-            if (next == tokens.size()) {
+            if (nextTokenIndex == tokens.size()) {
                 throw syntaxError("it ends with a bar");
             }
-            var token = tokens.get(next++);
-            choices.add(isWord(token) ? Argument.word(token) : argument(token));
+            var token = tokens.get(nextTokenIndex++);
+            choices.add(isKeyword(token) ? Argument.pureToken(token) : parseArgument(token));
         }
         found.add(Argument.group(ArgumentType.ONEOF, choices));
     }
@@ -215,47 +217,47 @@ public final class Syntax {
     /// Reads the arguments that belong to a keyword.
     private Argument readKeywordArguments(String word) {
         var own = new ArrayList<Argument>();
-        while (next < tokens.size() && isPlain(tokens.get(next))) {
-            own.add(argument(tokens.get(next++)));
+        while (nextTokenIndex < tokens.size() && isArgumentName(tokens.get(nextTokenIndex))) {
+            own.add(parseArgument(tokens.get(nextTokenIndex++)));
         }
-        return own.isEmpty() ? Argument.word(word) : blockOf(own).withKeyword(word);
+        return own.isEmpty() ? Argument.pureToken(word) : blockOf(own).withKeyword(word);
     }
 
-    private Argument argument(String token) {
-        if (!ARGUMENT.matcher(token).matches()) {
+    private Argument parseArgument(String token) {
+        if (!ARGUMENT_PATTERN.matcher(token).matches()) {
             throw syntaxError("'" + token + "' is neither an argument nor a word");
         }
         int colon = token.indexOf(':');
         if (colon < 0) {
-            return Argument.plain(token, USUAL.getOrDefault(token, ArgumentType.STRING));
+            return Argument.plain(token, TYPE_BY_ARGUMENT_NAME.getOrDefault(token, ArgumentType.STRING));
         }
         var type = token.substring(colon + 1);
         for (var known : ArgumentType.values()) {
-            if (known.word().equals(type)) {
+            if (known.protocolName().equals(type)) {
                 return Argument.plain(token.substring(0, colon), known);
             }
         }
         throw syntaxError("'" + type + "' is not a type");
     }
 
-    private static boolean isPlain(String token) {
+    private static boolean isArgumentName(String token) {
         return Character.isLowerCase(token.charAt(0));
     }
 
-    private static boolean isWord(String token) {
+    private static boolean isKeyword(String token) {
         return token.equals(Ascii.toUpperCase(token));
     }
 
-    private boolean peek(String token) {
-        return next < tokens.size() && tokens.get(next).equals(token);
+    private boolean isNextToken(String token) {
+        return nextTokenIndex < tokens.size() && tokens.get(nextTokenIndex).equals(token);
     }
 
     private boolean tryConsume(String token) {
-        boolean is = peek(token);
-        if (is) {
-            next++;
+        boolean isNext = isNextToken(token);
+        if (isNext) {
+            nextTokenIndex++;
         }
-        return is;
+        return isNext;
     }
 
     private IllegalArgumentException syntaxError(String reason) {

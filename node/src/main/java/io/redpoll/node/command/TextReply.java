@@ -14,7 +14,7 @@ public final class TextReply {
     /// @throws CommandException if the process has no room for the text
     public static void send(Call call, Consumer<RespWriter> content) {
         var text = new RespWriter(ByteBufAllocator.DEFAULT);
-        text.setGrowthCheck(bytes -> call.memory().require(2 * bytes));
+        text.setGrowthCheck(bytes -> call.memory().requireRoom(2 * bytes));
         try {
             content.accept(text);
             call.reply().verbatim("txt", text);

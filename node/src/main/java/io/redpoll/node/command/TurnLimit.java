@@ -24,20 +24,20 @@ public final class TurnLimit {
     private final Map<Command, AtomicLong> usedNs = new ConcurrentHashMap<>();
 
     /// Saves most calls the lookup.
-    private volatile boolean isAnyUsedUp;
+    private volatile boolean isAnyOverLimit;
 
     /// Makes the session wait for a later turn if the command has used up its time.
     ///
     /// @return whether the session waits; it then continues with the same request
-    public boolean holdsBack(Session session, Command command) {
-        var used = isAnyUsedUp ? usedNs.get(command) : null;
+    public boolean deferIfOverLimit(Session session, Command command) {
+        var used = isAnyOverLimit ? usedNs.get(command) : null;
         if (used == null || used.get() <= TURN_NS_MAX || !session.connection().sharesThread()) {
             return false;
         }
-        session.await(() -> {});
+        session.beginWait(() -> {});
         Runnable retry = () -> {
             usedNs.remove(command, used); // only the first session of a turn starts a new count
-            noteUsedUp();
+            updateIsAnyOverLimit();
             session.wake();
         };
         session.connection().schedule(retry, RETRY_MS);
@@ -45,23 +45,23 @@ public final class TurnLimit {
     }
 
     /// Counts a call that has ended or was refused.
-    public void count(Session session, Command command, long elapsedNs) {
+    public void recordElapsedTime(Session session, Command command, long elapsedNs) {
         if (elapsedNs > UNCOUNTED_NS_MAX
-                && (elapsedNs > UNCOUNTED_DATA_NS_MAX || staysOnLoop(command))
+                && (elapsedNs > UNCOUNTED_DATA_NS_MAX || mayBlockLoop(command))
                 && session.connection().sharesThread()
                 && usedNs.computeIfAbsent(command, _ -> new AtomicLong()).addAndGet(elapsedNs) > TURN_NS_MAX) {
-            noteUsedUp();
+            updateIsAnyOverLimit();
         }
     }
 
     /// Whether a command may be slow without leaving the event loop. EXEC can contain any command. ROLE has the
     /// flag of a fast command, but lists all replicas, or all masters of a sentinel.
-    private static boolean staysOnLoop(Command command) {
+    private static boolean mayBlockLoop(Command command) {
         boolean isFast = command.has(Flag.FAST) && !command.name.equals("role");
-        return (!command.isAboutData() || command.group() == Group.TRANSACTIONS) && !isFast;
+        return (!command.replyDependsOnData() || command.group() == Group.TRANSACTIONS) && !isFast;
     }
 
-    private synchronized void noteUsedUp() {
-        isAnyUsedUp = usedNs.values().stream().anyMatch(used -> used.get() > TURN_NS_MAX);
+    private synchronized void updateIsAnyOverLimit() {
+        isAnyOverLimit = usedNs.values().stream().anyMatch(used -> used.get() > TURN_NS_MAX);
     }
 }

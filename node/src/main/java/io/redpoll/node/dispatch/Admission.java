@@ -14,19 +14,19 @@ import org.jspecify.annotations.Nullable;
 /// Decides whether a command may run now. Each rule is written once, and holds for commands of clients, transactions,
 /// scripts and clients that were blocked.
 ///
-/// Methods return the error for the caller, null if the command may run, or [Route#LATER] if the command must be tried
-/// again later. They check the rules in Redis's order (server.c, processCommand; script.c, scriptPrepareForRun and
-/// scriptCall), so that a command to which several rules apply gets the error that clients know.
+/// Methods return the error for the caller, null if the command may run, or [Route#RETRY_LATER] if the command must be
+/// tried again later. They check the rules in Redis's order (server.c, processCommand; script.c, scriptPrepareForRun
+/// and scriptCall), so that a command to which several rules apply gets the error that clients know.
 public final class Admission {
     /// While one of these restrictions is set, only replay changes data: keys do not expire, and blocked clients are
     /// not served.
-    static final int STOPS_CHANGES =
+    static final int CHANGES_STOPPED_MASK =
             ServingState.REPLICA | ServingState.LOADING | ServingState.STANDS_STILL | ServingState.DISK_FULL;
 
     private Admission() {}
 
     /// The rules for a client's command that need neither routing nor a lock.
-    public static @Nullable CommandException check(Call call, ServingState state) {
+    public static @Nullable CommandException checkClientCommand(Call call, ServingState state) {
         var command = call.command();
         var session = call.session();
         if (command == Command.UNKNOWN) {
@@ -35,19 +35,19 @@ public final class Admission {
         if (command.hasSubcommands() && call.count() > 1) {
             return CommandException.unknownSubcommand(command.name, call.at(1).begin(4 * 128));
         }
-        if (!command.accepts(call.count())) {
+        if (!command.acceptsArgumentCount(call.count())) {
             return CommandException.wrongNumberOfArguments(command.name);
         }
         if (!session.isAuthenticated() && !command.has(Flag.NO_AUTH)) {
             return CommandException.NO_AUTH;
         }
         var forbidden = checkPermissions(
-                call, session.isQueueing() ? Authorization.Context.MULTI : Authorization.Context.TOPLEVEL);
+                call, session.isInMulti() ? Authorization.Context.MULTI : Authorization.Context.TOPLEVEL);
         if (forbidden != null) {
             return forbidden;
         }
-        if (session.isQueueing() && command.has(Flag.NO_MULTI)) {
-            return CommandException.NOT_IN_MULTI;
+        if (session.isInMulti() && command.has(Flag.NO_MULTI)) {
+            return CommandException.NOT_ALLOWED_IN_MULTI;
         }
         if (session.subscriptions().isSubscriber()) {
             var refused = checkSubscriber(command, session);
@@ -58,7 +58,7 @@ public final class Admission {
         // As in Redis, which treats a monitor as a kind of replica (server.c, processCommand).
         if (session.subscriptions().isMonitor()
                 && (command.isRead || command.isWrite || command.has(Flag.MAY_REPLICATE))) {
-            return CommandException.MONITOR_ON_KEYS;
+            return CommandException.MONITOR_ACCESSES_KEYS;
         }
         return (state.restrictions() & ~ServingState.CLUSTER) == 0 || session.caller() == Caller.MASTER
                 ? null
@@ -68,7 +68,7 @@ public final class Admission {
     /// Whether the session's user lacks the permission to run the command on these keys and channels. Checked when the
     /// command is received, and again if it runs later, as in EXEC or after blocking.
     static @Nullable CommandException checkPermissions(Call call, Authorization.Context context) {
-        return Authorization.refusal(call, context);
+        return Authorization.permissionError(call, context);
     }
 
     private static @Nullable CommandException checkRestrictions(Command command, Session session, ServingState state) {
@@ -78,7 +78,7 @@ public final class Admission {
         boolean writes = command.isWrite || isExecOfWrites(command, session);
         // As in Redis, PING fails as well, so that health checks notice.
         if (writes || command.name.equals("ping")) {
-            var refused = refusalOfWrites(state.restrictions(), writes);
+            var refused = checkWriteRestrictions(state.restrictions(), writes);
             if (refused == CommandException.CLUSTER_READ_ONLY
                     && !state.whenDown().allowsReads()) {
                 return CommandException.CLUSTER_DOWN;
@@ -88,8 +88,8 @@ public final class Admission {
             }
         }
         if (state.is(ServingState.NO_QUORUM)
-                && command.isAboutData()
-                && session.dependencies().isStrict()) {
+                && command.replyDependsOnData()
+                && session.replyDependencies().isStrict()) {
             return CommandException.NO_QUORUM;
         }
         // A node has no role while it loads its files at the start.
@@ -118,8 +118,8 @@ public final class Admission {
     /// The error with which a master currently refuses writes. Null if it accepts them, and null on a replica, which
     /// has other rules.
     ///
-    /// @param writes false for PING, which fails after a disk error, but not if replicas are missing
-    private static @Nullable CommandException refusalOfWrites(int restrictions, boolean writes) {
+    /// @param isWrite false for PING, which fails after a disk error, but not if replicas are missing
+    private static @Nullable CommandException checkWriteRestrictions(int restrictions, boolean isWrite) {
         if ((restrictions & ServingState.REPLICA) != 0) {
             return null;
         }
@@ -129,12 +129,12 @@ public final class Admission {
         if ((restrictions & ServingState.SAVE_FAILED) != 0) {
             return CommandException.SAVE_FAILED;
         }
-        if (writes && (restrictions & ServingState.CUT_OFF) != 0) {
+        if (isWrite && (restrictions & ServingState.CUT_OFF) != 0) {
             return (restrictions & ServingState.CLUSTER) != 0
                     ? CommandException.CLUSTER_READ_ONLY
                     : CommandException.NO_REPLICAS;
         }
-        return writes && (restrictions & ServingState.FEW_REPLICAS) != 0 ? CommandException.NO_REPLICAS : null;
+        return isWrite && (restrictions & ServingState.FEW_REPLICAS) != 0 ? CommandException.NO_REPLICAS : null;
     }
 
     /// On a replica outside a cluster: redirects clients that announced CLIENT CAPA redirect, also for reads unless
@@ -148,7 +148,7 @@ public final class Admission {
             return null;
         }
         if (state.is(ServingState.BETWEEN_MASTERS)) {
-            return Route.LATER;
+            return Route.RETRY_LATER;
         }
         var master = state.master();
         return session.options().followsRedirects() && !master.isEmpty()
@@ -163,7 +163,7 @@ public final class Admission {
         }
         return switch (command.name) {
             case "ping", "quit", "reset" -> null;
-            default -> repliesByPush(command) ? null : CommandException.whileSubscribed(command.name);
+            default -> repliesByPush(command) ? null : CommandException.notAllowedWhileSubscribed(command.name);
         };
     }
 
@@ -190,15 +190,17 @@ public final class Admission {
         }
         // During a hand-over commands may be queued: only EXEC must wait.
         boolean mayQueue =
-                session.isQueueing() && (restrictions & (ServingState.WRITES_PAUSED | ServingState.ENDING)) == 0;
-        if (stopsReads(restrictions) && command.isAboutData() && (!mayQueue || command.name.equals("exec"))) {
+                session.isInMulti() && (restrictions & (ServingState.WRITES_PAUSED | ServingState.ENDING)) == 0;
+        if (areReadsPaused(restrictions)
+                && command.replyDependsOnData()
+                && (!mayQueue || command.name.equals("exec"))) {
             return true;
         }
         return (!mayQueue && command.mayWrite(call)) || isExecOfWrites(command, session);
     }
 
     /// In strict mode, a master that is about to hand over delays reads, too.
-    private static boolean stopsReads(int restrictions) {
+    private static boolean areReadsPaused(int restrictions) {
         int handOver = ServingState.PAUSED | ServingState.BETWEEN_MASTERS;
         return (restrictions & (handOver | ServingState.REPLICA)) == handOver;
     }
@@ -232,7 +234,7 @@ public final class Admission {
         if ((restrictions & ServingState.REPLICA) != 0) {
             return CommandException.SCRIPT_WRITES_ON_REPLICA;
         }
-        var refused = refusalOfWrites(restrictions, true);
+        var refused = checkWriteRestrictions(restrictions, true);
         if (refused != null) {
             return refused;
         }
@@ -247,12 +249,12 @@ public final class Admission {
     /// @param isExempt whether to allow the command although it is forbidden in scripts (DEBUG
     ///     SET-DISABLE-DENY-SCRIPTS)
     static @Nullable CommandException checkScriptCommand(
-            Command command, int arguments, Bounds bounds, int restrictions, boolean hasRoom, boolean isExempt) {
-        if (!command.accepts(arguments)) {
+            Command command, int argumentCount, Bounds bounds, int restrictions, boolean hasRoom, boolean isExempt) {
+        if (!command.acceptsArgumentCount(argumentCount)) {
             return CommandException.SCRIPT_WRONG_ARITY;
         }
         if ((command.has(Flag.NOSCRIPT) && !isExempt) || command.has(Flag.CHANGES_CLUSTER)) {
-            return CommandException.NOT_FROM_SCRIPT;
+            return CommandException.NOT_ALLOWED_IN_SCRIPT;
         }
         if (bounds.isReadOnly() && (command.isWrite || command.has(Flag.MAY_REPLICATE))) {
             return CommandException.WRITE_FROM_READ_ONLY_SCRIPT;
@@ -260,7 +262,7 @@ public final class Admission {
         if (command.isWrite) {
             var refused = (restrictions & ServingState.REPLICA) != 0
                     ? CommandException.READ_ONLY
-                    : refusalOfWrites(restrictions, true);
+                    : checkWriteRestrictions(restrictions, true);
             if (refused != null) {
                 return refused;
             }
@@ -269,7 +271,7 @@ public final class Admission {
             return CommandException.OUT_OF_MEMORY;
         }
         return (restrictions & ServingState.STALE) != 0 && !command.has(Flag.STALE)
-                ? CommandException.SCRIPT_ON_STALE
+                ? CommandException.SCRIPT_ON_STALE_REPLICA
                 : null;
     }
 }

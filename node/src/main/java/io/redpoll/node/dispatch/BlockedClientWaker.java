@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// As in Redis, the thread that changed the key serves them, after its current command or transaction and before the
 /// next. Keys are served in the order in which they became ready, and the clients of a key in the order in which they
 /// blocked. Their commands may make further keys ready. A client with many keys may be [served
-/// later][KeyWait#foundNothing()].
+/// later][KeyWait#onRetryFoundNothing()].
 ///
 /// Each client is served under the lock of the key's slot, which has been held since the change. If a command needs
 /// another slot as well (BLMOVE to another list, with cluster mode off), the thread releases its locks and takes all
@@ -47,7 +47,7 @@ final class BlockedClientWaker {
     private static final long STREAM_REPLY_NS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
     /// Each nanosecond of other work allows this many for further replies.
-    private static final int STREAM_REPLY_NS_PER_NS = 10;
+    private static final int STREAM_REPLY_DECAY_FACTOR = 10;
 
     /// More than for other commands, because a client that is served later may lose its element to a third one.
     private static final long STEPS_ON_LOOP_MAX = 10 * Call.STEPS_ON_LOOP_MAX;
@@ -59,16 +59,16 @@ final class BlockedClientWaker {
     static final int ON_LOOP_CLIENTS_MIN = 16;
 
     private final KeyWaits waits;
-    private final Offloader workers;
+    private final Offloader offloader;
     private final LongCommands longCommands;
     private final ServingState state;
-    private final KeysInTransit inTransit;
+    private final KeysInTransit keysInTransit;
     private final Access access;
-    private final HeldSlots held;
+    private final HeldSlots heldSlots;
     private final Invalidator invalidator;
     private final CommandTimer timer;
     private final Execution execution;
-    private final ReadyKeys ready;
+    private final ReadyKeys readyKeys;
 
     private final Session session;
     private final Call call;
@@ -76,7 +76,7 @@ final class BlockedClientWaker {
     private final Requests requests = new Requests();
     private final RespWriter keyBytes = new RespWriter(ByteBufAllocator.DEFAULT);
     private final Slice key = new Slice();
-    private boolean found;
+    private boolean hasFoundData;
 
     /// Whether the command of a blocked client is running.
     private boolean isServing;
@@ -85,42 +85,42 @@ final class BlockedClientWaker {
     private long streamReplyNs;
 
     /// When this thread last turned to other work; only valid if [#streamReplyNs] is positive.
-    private long pausedNs;
+    private long timerPausedAtNs;
 
     /// Whether the held locks were taken while clients could write.
     private boolean mayWrite;
 
     private boolean mayDefer = true;
 
-    /// When [#serve(long)] began, and how many clients it has tried since.
-    private long roundBeganNs;
+    /// When [#serveReadyKeys(long)] began, and how many clients it has tried since.
+    private long roundStartedAtNs;
 
-    private int triedCount;
+    private int triedClientCount;
 
     BlockedClientWaker(
             ServingState state,
             KeyWaits waits,
-            KeysInTransit inTransit,
+            KeysInTransit keysInTransit,
             LongCommands longCommands,
-            Offloader workers,
+            Offloader offloader,
             DispatchControl control,
             Access access,
-            HeldSlots held,
+            HeldSlots heldSlots,
             Invalidator invalidator,
             CommandTimer timer,
             Execution execution,
-            ReadyKeys ready) {
+            ReadyKeys readyKeys) {
         this.waits = waits;
-        this.workers = workers;
+        this.offloader = offloader;
         this.longCommands = longCommands;
         this.state = state;
-        this.inTransit = inTransit;
+        this.keysInTransit = keysInTransit;
         this.access = access;
-        this.held = held;
+        this.heldSlots = heldSlots;
         this.invalidator = invalidator;
         this.timer = timer;
         this.execution = execution;
-        this.ready = ready;
+        this.readyKeys = readyKeys;
         this.session = Session.withoutClient(
                 Caller.CLIENT, DiscardingConnection.INSTANCE, new RespWriter(ByteBufAllocator.DEFAULT));
         this.call = new Call(control, access, session, Command.UNKNOWN);
@@ -128,12 +128,12 @@ final class BlockedClientWaker {
 
     /// Serves the clients that are blocked on ready keys. On entry, this thread holds either the locks of the command
     /// that made the keys ready, or no locks. On return, it may hold other locks.
-    void serve(long nowMs) {
+    void serveReadyKeys(long nowMs) {
         mayWrite = !state.is(ServingState.REPLICA | ServingState.LOADING);
-        roundBeganNs = System.nanoTime();
-        triedCount = 0;
+        roundStartedAtNs = System.nanoTime();
+        triedClientCount = 0;
         resumeStreamReplyTimer();
-        for (var queue = ready.poll(); queue != null; queue = ready.poll()) {
+        for (var queue = readyKeys.poll(); queue != null; queue = readyKeys.poll()) {
             serveClients(queue, nowMs);
         }
         pauseStreamReplyTimer();
@@ -141,19 +141,19 @@ final class BlockedClientWaker {
 
     private void serveClients(KeyWaits.Queue queue, long nowMs) {
         selectKey(queue);
-        for (var entry = waits.first(queue); entry != null; entry = waits.after(entry)) {
-            if (entry.wait.awaited().type() == Type.STREAM && streamReplyNs > STREAM_REPLY_NS_MAX) {
+        for (var entry = waits.firstEntry(queue); entry != null; entry = waits.nextEntry(entry)) {
+            if (entry.wait.awaitedKeys().valueType() == Type.STREAM && streamReplyNs > STREAM_REPLY_NS_MAX) {
                 waits.retrySoon(queue);
                 return;
             }
-            if (++triedCount > ON_LOOP_CLIENTS_MIN
-                    && !held.waitsWithoutTimeout()
-                    && System.nanoTime() - roundBeganNs > ON_LOOP_NS_MAX) {
-                workers.serve(queue);
+            if (++triedClientCount > ON_LOOP_CLIENTS_MIN
+                    && !heldSlots.waitsWithoutTimeout()
+                    && System.nanoTime() - roundStartedAtNs > ON_LOOP_NS_MAX) {
+                offloader.serveBlockedClients(queue);
                 return;
             }
-            boolean isDeferred = mayDefer && entry.wait.defer(queue);
-            if (!isDeferred && !serve(entry.wait, queue, nowMs)) {
+            boolean isDeferred = mayDefer && entry.wait.tryDeferRetry(queue);
+            if (!isDeferred && !serveClient(entry.wait, queue, nowMs)) {
                 return;
             }
         }
@@ -161,21 +161,23 @@ final class BlockedClientWaker {
 
     private void resumeStreamReplyTimer() {
         if (streamReplyNs > 0) {
-            streamReplyNs = Math.max(0, streamReplyNs - STREAM_REPLY_NS_PER_NS * (System.nanoTime() - pausedNs));
+            streamReplyNs =
+                    Math.max(0, streamReplyNs - STREAM_REPLY_DECAY_FACTOR * (System.nanoTime() - timerPausedAtNs));
         }
     }
 
     private void pauseStreamReplyTimer() {
         if (streamReplyNs > 0) {
-            pausedNs = System.nanoTime();
+            timerPausedAtNs = System.nanoTime();
         }
     }
 
-    /// Serves one client from a key that it has [deferred][KeyWait#defer]. On entry, this thread holds no locks.
+    /// Serves one client from a key that it has [deferred][KeyWait#tryDeferRetry]. On entry, this thread holds no
+    /// locks.
     void serveDeferred(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
         selectKey(queue);
         resumeStreamReplyTimer();
-        serve(wait, queue, nowMs);
+        serveClient(wait, queue, nowMs);
         pauseStreamReplyTimer();
     }
 
@@ -186,17 +188,17 @@ final class BlockedClientWaker {
     }
 
     /// @return false if no further client of the queue can be served now
-    private boolean serve(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
-        if (!held.holds(key.slot()) && !hold(wait, queue)) {
+    private boolean serveClient(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
+        if (!heldSlots.holds(key.slot()) && !tryRelockFor(wait, queue)) {
             return false;
         }
-        int type = type(queue.db, nowMs);
-        boolean failsWithoutKey = wait.awaited().failsWithoutKey();
-        if ((failsWithoutKey || type == wait.awaited().type()) && !holdsAll(wait)) {
-            if (!hold(wait, queue)) {
+        int type = selectedKeyType(queue.db, nowMs);
+        boolean failsWithoutKey = wait.awaitedKeys().failsWithoutKey();
+        if ((failsWithoutKey || type == wait.awaitedKeys().valueType()) && !holdsAllLocksFor(wait)) {
+            if (!tryRelockFor(wait, queue)) {
                 return false;
             }
-            type = type(queue.db, nowMs);
+            type = selectedKeyType(queue.db, nowMs);
         }
         if (wait.command().isWrite && !mayWrite) {
             return true; // it is served when writes are no longer stopped
@@ -204,13 +206,13 @@ final class BlockedClientWaker {
         if (state.slots().stateOf(key.slot()) == SlotState.MOVED_AWAY) {
             return false; // the key is an old copy, and its clients are about to be redirected
         }
-        if (type != wait.awaited().type()) {
+        if (type != wait.awaitedKeys().valueType()) {
             if (!failsWithoutKey) {
                 return type != Type.NONE || waits.failsOnDeletion(queue);
             }
-            var redirect = redirect(wait);
+            var redirect = redirectForMovedKey(wait);
             if (redirect != null) {
-                fail(wait, redirect);
+                failClient(wait, redirect);
                 return true;
             }
         }
@@ -218,14 +220,14 @@ final class BlockedClientWaker {
             claimAndRun(wait, queue, nowMs);
             return true;
         } catch (OffloadException tooSlow) {
-            workers.serve(queue);
+            offloader.serveBlockedClients(queue);
             return false;
         }
     }
 
-    /// For the thread that serves slow clients: if it [deferred][KeyWait#defer] one, the event loop would hand it
-    /// back.
-    void neverDefer() {
+    /// For the thread that serves slow clients: if it [deferred][KeyWait#tryDeferRetry] one, the event loop would
+    /// hand it back.
+    void disableDeferring() {
         mayDefer = false;
     }
 
@@ -235,21 +237,21 @@ final class BlockedClientWaker {
     }
 
     /// Whether a blocked client's command is running on an event loop, and can start again on a worker thread.
-    boolean mayMove() {
-        return isServing && !held.waitsWithoutTimeout() && access.changes() == 0;
+    boolean canMoveToWorker() {
+        return isServing && !heldSlots.waitsWithoutTimeout() && access.changes() == 0;
     }
 
-    private int type(int db, long nowMs) {
+    private int selectedKeyType(int db, long nowMs) {
         access.begin(db, nowMs);
         access.setReadCommand(false);
-        access.setReadsRemoveExpiredKeys((state.restrictions() & Admission.STOPS_CHANGES) == 0);
+        access.setReadsRemoveExpiredKeys((state.restrictions() & Admission.CHANGES_STOPPED_MASK) == 0);
         return access.keys().type(key);
     }
 
-    private boolean holdsAll(KeyWait wait) {
-        boolean all = held.holds(key.slot());
+    private boolean holdsAllLocksFor(KeyWait wait) {
+        boolean all = heldSlots.holds(key.slot());
         for (int slot : wait.otherSlots()) {
-            all &= held.holds(slot);
+            all &= heldSlots.holds(slot);
         }
         return all;
     }
@@ -258,20 +260,20 @@ final class BlockedClientWaker {
     ///
     /// @return false, with no lock held, if the clients of this key cannot be served now: they are served when the
     ///     slow command that holds a lock ends, or soon if another command holds it
-    private boolean hold(KeyWait wait, KeyWaits.Queue queue) {
-        held.begin();
-        held.add(key.slot());
+    private boolean tryRelockFor(KeyWait wait, KeyWaits.Queue queue) {
+        heldSlots.begin();
+        heldSlots.add(key.slot());
         for (int slot : wait.otherSlots()) {
-            held.add(slot);
+            heldSlots.add(slot);
         }
-        if (!held.tryLockAddedUnlessSlow()) {
-            longCommands.whenOneEnds(waits.postpone(queue));
-            if (!held.isAwaitingSlowCommand()) {
+        if (!heldSlots.tryLockAddedUnlessSlow()) {
+            longCommands.runAfterNextEnd(waits.postpone(queue));
+            if (!heldSlots.isAwaitingSlowCommand()) {
                 waits.retrySoon(queue);
             }
             return false;
         }
-        mayWrite = !state.is(Admission.STOPS_CHANGES) && !state.slots().isFrozen(key.slot());
+        mayWrite = !state.is(Admission.CHANGES_STOPPED_MASK) && !state.slots().isFrozen(key.slot());
         return true;
     }
 
@@ -285,10 +287,10 @@ final class BlockedClientWaker {
         try {
             run(wait, request, beganNs, nowMs);
         } catch (CommandException e) {
-            fail(wait, e);
+            failClient(wait, e);
         } finally {
             isServing = false;
-            if (wait.release(request) && wait.awaited().type() == Type.STREAM) {
+            if (wait.releaseClaim(request) && wait.awaitedKeys().valueType() == Type.STREAM) {
                 streamReplyNs += System.nanoTime() - beganNs;
             }
             session.reply().clear();
@@ -300,57 +302,58 @@ final class BlockedClientWaker {
         requests.clear();
         reader.read(request.memoryAddress(), request.memoryAddress() + request.writerIndex(), requests, 1);
         session.reply().setProtocol(wait.protocol());
-        session.actFor(wait.session());
-        session.db(wait.db());
-        session.dependencies().writtenPosition(0);
-        session.delegation().workFor(wait.session());
+        session.copyContextFrom(wait.session());
+        session.selectDb(wait.db());
+        session.replyDependencies().noteWrittenPosition(0);
+        session.delegation().chargeRepliesTo(wait.session());
         call.begin(session, wait.command(), requests, 0);
         var forbidden = Admission.checkPermissions(call, Authorization.Context.TOPLEVEL);
         if (forbidden != null) {
             throw forbidden;
         }
-        found = false;
+        hasFoundData = false;
         isServing = true;
-        execution.run(call, waiting -> retry(wait, waiting), slot(wait), 0, 0, nowMs);
-        if (found) {
-            if (wait.command().isRead && wait.session().remembersReads()) {
+        execution.run(call, waiting -> retryOnSelectedKey(wait, waiting), commonSlotOf(wait), 0, 0, nowMs);
+        if (hasFoundData) {
+            if (wait.command().isRead && wait.session().tracksReadKeys()) {
                 invalidator.remember(call, wait.session()); // the change that serves it has ended the tracking
             }
-            timer.served(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
-            wait.served(session.reply().takeBuffer(), session.dependencies().writtenPosition(), state.masterPeriod());
+            timer.recordServedLatency(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
+            wait.completeWithReply(
+                    session.reply().takeBuffer(), session.replyDependencies().writtenPosition(), state.masterPeriod());
         } else {
-            wait.foundNothing();
+            wait.onRetryFoundNothing();
         }
     }
 
     /// The redirect for a key that is missing because it has moved to another shard, not because it was deleted; null
     /// if it has not moved.
-    private @Nullable CommandException redirect(KeyWait wait) {
+    private @Nullable CommandException redirectForMovedKey(KeyWait wait) {
         var slots = state.slots();
-        return slots.stateOf(key.slot()).isMovingKeyByKey() && !inTransit.isInDoubt(wait.db(), key)
-                ? Route.checkKeys(key.slot(), wait.command(), wait.session(), state, slots, 0, 1)
+        return slots.stateOf(key.slot()).isMovingKeyByKey() && !keysInTransit.isInDoubt(wait.db(), key)
+                ? Route.checkMovingKeys(key.slot(), wait.command(), wait.session(), state, slots, 0, 1)
                 : null;
     }
 
-    private void retry(KeyWait wait, Call waiting) {
+    private void retryOnSelectedKey(KeyWait wait, Call waiting) {
         // One change may serve thousands of clients. Their limits apply only when the replies reach their event loops.
-        waiting.memory().require(0);
+        waiting.memory().requireRoom(0);
         if (waits.undeliveredBytes.get() > UNDELIVERED_BYTES_MAX) {
-            session.requireRoom(0);
+            session.requireOffHeapRoom(0);
         }
-        int at = wait.awaited().firstKey();
+        int at = wait.awaitedKeys().firstKeyIndex();
         while (!waiting.at(at).sameAs(key)) {
             at++;
         }
-        found = wait.awaited().retry().on(waiting, waiting.at(at));
+        hasFoundData = wait.awaitedKeys().retry().tryServe(waiting, waiting.at(at));
     }
 
-    private void fail(KeyWait wait, CommandException error) {
+    private void failClient(KeyWait wait, CommandException error) {
         wait.fail(error, state.masterPeriod());
-        timer.failed(wait.command());
+        timer.countFailure(wait.command());
     }
 
-    private int slot(KeyWait wait) {
+    private int commonSlotOf(KeyWait wait) {
         int slot = key.slot();
         for (int other : wait.otherSlots()) {
             slot = other == slot ? slot : Frame.NO_SLOT;

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 interface ClientLoop {
     /// Tries to serve the clients blocked on a key. Runs as a task of its own.
     ///
-    /// @param only the client that has deferred this key; null for all clients
-    void retry(KeyWaits.Queue queue, @Nullable KeyWait only);
+    /// @param deferredWait the client that has deferred this key; null for all clients
+    void retryBlockedClients(KeyWaits.Queue queue, @Nullable KeyWait deferredWait);
 
     /// Called when a blocked command has replied.
-    void unblocked(Command command);
+    void onUnblocked(Command command);
 }

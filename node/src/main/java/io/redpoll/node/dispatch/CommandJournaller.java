@@ -30,17 +30,17 @@ final class CommandJournaller {
     private static final long GROUP_BYTES_MAX = 512L << 20;
 
     /// A buffer that has just grown, its transaction, and the journal.
-    private static final int COPIES_OF_A_RECORD = 6;
+    private static final int COPIES_PER_RECORD = 6;
 
     private static final int PROMISE_STEP_BYTES = 1 << 20;
 
     private final Journal journal;
     private final long groupBytesMax;
-    private final RespWriter text = new RespWriter(ByteBufAllocator.DEFAULT);
-    private final RespWriter group = new RespWriter(ByteBufAllocator.DEFAULT);
+    private final RespWriter commandBuffer = new RespWriter(ByteBufAllocator.DEFAULT);
+    private final RespWriter groupBuffer = new RespWriter(ByteBufAllocator.DEFAULT);
     private final MemoryReservation groupReservation = new MemoryReservation(MemoryCeiling.PROCESS);
     private long promisedBytes;
-    private boolean grouping;
+    private boolean isGrouping;
     private int groupDb;
     private int selectedDb;
     private int groupSlot;
@@ -60,16 +60,16 @@ final class CommandJournaller {
     ///
     /// @param address the address of the request as received in RESP; 0 for an inline command
     /// @return the position of the record's end; 0 if nothing was appended (yet)
-    long record(Call call, int db, int slot, long address, int length) {
-        if (call.recordsNothing() || !journal.isActive()) {
+    long recordCall(Call call, int db, int slot, long address, int length) {
+        if (call.skipsJournal() || !journal.isActive()) {
             return 0;
         }
-        if (call.recorded() > 0) {
-            var record = call.record();
+        if (call.recordedCommandCount() > 0) {
+            var record = call.journalRecord();
             // A Redis master sends commands whose records can be far longer. If the replica has no room for the copies,
             // it asks for a full resynchronization.
-            boolean fits = !call.mustRun() || call.data().tryReplicaRoom(2L * record.size());
-            return fits ? appendAndClear(db, slot, call.recorded(), record) : 0;
+            boolean fits = !call.cannotBeRefused() || call.data().tryReplicaRoom(2L * record.size());
+            return fits ? appendAndClear(db, slot, call.recordedCommandCount(), record) : 0;
         }
         return address == 0 || call.command().isRenamed()
                 ? recordArguments(call, db, slot)
@@ -77,16 +77,16 @@ final class CommandJournaller {
     }
 
     private long recordArguments(Call call, int db, int slot) {
-        text.clear();
-        text.array(call.count());
+        commandBuffer.clear();
+        commandBuffer.array(call.count());
         for (int i = 0; i < call.count(); i++) {
             if (i == 0 && call.command().isRenamed()) {
-                text.bulk(call.command().originalName());
+                commandBuffer.bulk(call.command().originalName());
             } else {
-                text.bulk(call.at(i));
+                commandBuffer.bulk(call.at(i));
             }
         }
-        return appendAndClear(db, slot, 1, text);
+        return appendAndClear(db, slot, 1, commandBuffer);
     }
 
     /// Records the current state of the keys of a call that has failed half-way: for each a DEL, then the commands that
@@ -94,25 +94,25 @@ final class CommandJournaller {
     /// That would also stop each start that replays it. A call without keys keeps its usual record.
     ///
     /// @param isLocked other keys are left out
-    /// @return the same as [#record]
-    long recordKeys(
+    /// @return the same as [#recordCall]
+    long recordKeyContents(
             Call call, CommandException failure, KeyPositions keys, Predicate<Slice> isLocked, int db, int slot) {
         if (!journal.isActive()) {
             return 0;
         }
         if (keys.count() == 0) {
             call.dropIncompleteCommand();
-            return record(call, db, slot, 0, 0);
+            return recordCall(call, db, slot, 0, 0);
         }
         var copy = new RespWriter(ByteBufAllocator.DEFAULT);
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
             copy.setGrowthCheck(bytes -> {
-                if (group.size() + bytes > groupBytesMax || !room.tryReserveNextStep(COPIES_OF_A_RECORD * bytes)) {
-                    throw CommandException.NEEDS_TOO_MUCH;
+                if (groupBuffer.size() + bytes > groupBytesMax || !room.tryReserveNextStep(COPIES_PER_RECORD * bytes)) {
+                    throw CommandException.NEEDS_TOO_MUCH_MEMORY;
                 }
             });
             for (int i = 0; i < keys.count(); i++) {
-                var key = call.at(keys.at(i));
+                var key = call.at(keys.positionOf(i));
                 if (isLocked.test(key)) {
                     copy.array(2);
                     copy.bulk(JournalKeywords.DEL);
@@ -137,11 +137,11 @@ final class CommandJournaller {
         if (!journal.isActive()) {
             return;
         }
-        text.clear();
-        text.array(2);
-        text.bulk(JournalKeywords.DEL);
-        text.bulk(key);
-        appendAndClear(db, key.slot(), 1, text);
+        commandBuffer.clear();
+        commandBuffer.array(2);
+        commandBuffer.bulk(JournalKeywords.DEL);
+        commandBuffer.bulk(key);
+        appendAndClear(db, key.slot(), 1, commandBuffer);
     }
 
     /// Records that expired fields of a hash were removed.
@@ -149,48 +149,48 @@ final class CommandJournaller {
         if (!journal.isActive()) {
             return;
         }
-        text.clear();
-        text.array(2 + fields.count());
-        text.bulk(JournalKeywords.HDEL);
-        text.bulk(key);
+        commandBuffer.clear();
+        commandBuffer.array(2 + fields.count());
+        commandBuffer.bulk(JournalKeywords.HDEL);
+        commandBuffer.bulk(key);
         for (int i = 0; i < fields.count(); i++) {
-            text.bulk(fields.name(i));
+            commandBuffer.bulk(fields.name(i));
         }
-        appendAndClear(db, key.slot(), 1, text);
+        appendAndClear(db, key.slot(), 1, commandBuffer);
     }
 
     /// Records that bytes of a string were overwritten.
-    void recordRange(int db, Slice key, int offset, Slice bytes) {
+    void recordSetRange(int db, Slice key, int offset, Slice bytes) {
         if (!journal.isActive()) {
             return;
         }
-        text.clear();
-        text.array(4);
-        text.bulk(JournalKeywords.SETRANGE);
-        text.bulk(key);
-        text.bulk(offset);
-        text.bulk(bytes);
-        appendAndClear(db, key.slot(), 1, text);
+        commandBuffer.clear();
+        commandBuffer.array(4);
+        commandBuffer.bulk(JournalKeywords.SETRANGE);
+        commandBuffer.bulk(key);
+        commandBuffer.bulk(offset);
+        commandBuffer.bulk(bytes);
+        appendAndClear(db, key.slot(), 1, commandBuffer);
     }
 
     /// Frees the source before a group with a SELECT is copied, so that at most two copies exist at a time.
-    private long appendAndClear(int db, int slot, int commands, RespWriter source) {
-        if (!grouping && db > Frame.DB_MAX) {
-            return inGroup(() -> appendAndClear(db, slot, commands, source));
+    private long appendAndClear(int db, int slot, int commandCount, RespWriter source) {
+        if (!isGrouping && db > Frame.DB_MAX) {
+            return appendAsGroup(() -> appendAndClear(db, slot, commandCount, source));
         }
-        long position = append(db, slot, commands, source.address(), source.size());
+        long position = append(db, slot, commandCount, source.address(), source.size());
         source.clear();
         return position;
     }
 
-    private long append(int db, int slot, int commands, long address, int length) {
-        if (!grouping && db > Frame.DB_MAX) {
-            return inGroup(() -> append(db, slot, commands, address, length));
+    private long append(int db, int slot, int commandCount, long address, int length) {
+        if (!isGrouping && db > Frame.DB_MAX) {
+            return appendAsGroup(() -> append(db, slot, commandCount, address, length));
         }
-        if (!grouping) {
-            return journal.append(db, slot, commands > 1 ? Frame.FLAG_TRANSACTION : 0, address, length);
+        if (!isGrouping) {
+            return journal.append(db, slot, commandCount > 1 ? Frame.FLAG_TRANSACTION : 0, address, length);
         }
-        if (groupCount > 0 && group.size() + (long) length > 3 * groupBytesMax) {
+        if (groupCount > 0 && groupBuffer.size() + (long) length > 3 * groupBytesMax) {
             // The command has journalled far more than its arguments. One buffer may not hold both parts.
             endGroup();
             beginGroup();
@@ -202,40 +202,40 @@ final class CommandJournaller {
         } else if (groupSlot != slot) {
             groupSlot = NO_SLOT;
         }
-        select(db);
-        group.raw(address, length);
-        if (group.size() - promisedBytes >= PROMISE_STEP_BYTES) {
-            promise(group.size());
+        appendSelectIfNeeded(db);
+        groupBuffer.raw(address, length);
+        if (groupBuffer.size() - promisedBytes >= PROMISE_STEP_BYTES) {
+            promiseMemory(groupBuffer.size());
         }
-        groupCount += commands;
+        groupCount += commandCount;
         return 0;
     }
 
     /// Discards the group after a failure, because later records would be lost in it.
-    private long inGroup(Runnable appending) {
+    private long appendAsGroup(Runnable appending) {
         beginGroup();
         try {
             appending.run();
             return endGroup();
         } finally {
-            grouping = false;
-            group.clear();
+            isGrouping = false;
+            groupBuffer.clear();
         }
     }
 
     /// Keeps room for the journal's copy of the group, which later commands or other clients could take otherwise.
-    private void promise(long totalBytes) {
+    private void promiseMemory(long totalBytes) {
         if (totalBytes != promisedBytes) {
             MemoryCeiling.PROCESS.addPromisedBytes(totalBytes - promisedBytes);
             promisedBytes = totalBytes;
         }
     }
 
-    private void select(int db) {
+    private void appendSelectIfNeeded(int db) {
         if (db != selectedDb) {
-            group.array(2);
-            group.bulk(JournalKeywords.SELECT);
-            group.bulk(db);
+            groupBuffer.array(2);
+            groupBuffer.bulk(JournalKeywords.SELECT);
+            groupBuffer.bulk(db);
             groupCount++;
             selectedDb = db;
         }
@@ -249,39 +249,42 @@ final class CommandJournaller {
         if (!call.command().isWrite) {
             return;
         }
-        long bytes = group.size() + call.bytesFrom(0);
+        long bytes = groupBuffer.size() + call.argumentBytesFrom(0);
         if (groupCount > 0 && bytes > groupBytesMax) {
             throw CommandException.TRANSACTION_TOO_LONG;
         }
         // A replica needs a second copy, besides the one that is promised to the journal.
         // Only clients reserve it: the commands of a master would wait for their own reservation.
-        if (call.session().delegation().origin().caller() == Caller.CLIENT && !groupReservation.tryGrowTo(bytes)) {
-            throw CommandException.NEEDS_TOO_MUCH;
+        if (call.session().delegation().originSession().caller() == Caller.CLIENT
+                && !groupReservation.tryGrowTo(bytes)) {
+            throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 
     /// The size of the record of the current transaction or script so far; 0 outside of one.
     int groupBytes() {
-        return group.size();
+        return groupBuffer.size();
     }
 
     /// Begins a group: all commands until [#endGroup()] become one record.
     void beginGroup() {
-        grouping = true;
+        isGrouping = true;
         groupCount = 0;
-        group.clear();
+        groupBuffer.clear();
     }
 
     /// Appends the record begun by [#beginGroup].
     ///
     /// @return position of its end; 0 if nothing was changed
     long endGroup() {
-        grouping = false;
+        isGrouping = false;
         groupReservation.forceGrowTo(promisedBytes); // keeps other clients from the room during the copy
-        promise(0);
+        promiseMemory(0);
         try (groupReservation) {
-            long position = groupCount == 0 ? 0 : append(groupDb, groupSlot, groupCount, group.address(), group.size());
-            group.clear();
+            long position = groupCount == 0
+                    ? 0
+                    : append(groupDb, groupSlot, groupCount, groupBuffer.address(), groupBuffer.size());
+            groupBuffer.clear();
             return position;
         }
     }

@@ -24,38 +24,38 @@ public final class CommandLogs {
     private static final byte[] REDACTED = "(redacted)".getBytes(StandardCharsets.US_ASCII);
 
     /// Commands that were slow.
-    public final CommandLog slow = new CommandLog();
+    public final CommandLog slowLog = new CommandLog();
 
     /// Commands whose request was large.
-    public final CommandLog largeRequests = new CommandLog();
+    public final CommandLog largeRequestLog = new CommandLog();
 
     /// Commands whose reply was large.
-    public final CommandLog largeReplies = new CommandLog();
+    public final CommandLog largeReplyLog = new CommandLog();
 
-    public final LatencyEvents latency;
+    public final LatencyEvents latencyEvents;
 
     /// The search for hot keys that is running, or the last one.
-    public final AtomicReference<@Nullable HotKeys> hotKeys = new AtomicReference<>();
+    public final AtomicReference<@Nullable HotKeys> hotKeySearch = new AtomicReference<>();
 
     private final Clock clock;
     private volatile Limits limits = Limits.NONE;
-    private final AuditLog audit;
+    private final AuditLog auditLog;
 
-    public CommandLogs(Clock clock, AuditLog audit) {
-        this.audit = audit;
+    public CommandLogs(Clock clock, AuditLog auditLog) {
+        this.auditLog = auditLog;
         this.clock = clock;
-        this.latency = new LatencyEvents(clock);
+        this.latencyEvents = new LatencyEvents(clock);
     }
 
     public void configure(MonitoringConfig settings) {
         limits = Limits.of(settings);
-        latency.setThresholdMs(settings.latencyThresholdMs());
+        latencyEvents.setThresholdMs(settings.latencyThresholdMs());
     }
 
     /// Writes an administrative command that has run to the audit log.
     void writeAuditEntry(Call call) {
-        if (audit.isOn()) {
-            audit.ran(call.session().delegation().origin(), arguments(call));
+        if (auditLog.isOn()) {
+            auditLog.ran(call.session().delegation().originSession(), argumentsForLog(call));
         }
     }
 
@@ -68,7 +68,7 @@ public final class CommandLogs {
     /// @param nowNs the value of `System.nanoTime()`
     @Nullable
     HotKeys runningHotKeySearch(long nowNs) {
-        var search = hotKeys.get();
+        var search = hotKeySearch.get();
         return search != null && search.isRunning(nowNs) ? search : null;
     }
 
@@ -79,32 +79,32 @@ public final class CommandLogs {
             long replyBytes,
             long latencyNs,
             boolean tracksLatency,
-            long slowMax,
-            long requestsMax,
-            long repliesMax) {
+            long slowEntriesMax,
+            long requestEntriesMax,
+            long replyEntriesMax) {
         static final Limits NONE =
                 new Limits(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, true, 0, 0, 0);
 
         static Limits of(MonitoringConfig settings) {
             return new Limits(
-                    scaled(orNever(settings.slowThresholdUs()), 1000),
-                    orNever(settings.largeRequestBytes()),
-                    orNever(settings.largeReplyBytes()),
+                    saturatedMultiply(unlimitedIfNegative(settings.slowThresholdUs()), 1000),
+                    unlimitedIfNegative(settings.largeRequestBytes()),
+                    unlimitedIfNegative(settings.largeReplyBytes()),
                     settings.latencyThresholdMs() == 0
                             ? Long.MAX_VALUE
-                            : scaled(settings.latencyThresholdMs(), 1_000_000),
+                            : saturatedMultiply(settings.latencyThresholdMs(), 1_000_000),
                     settings.tracksLatency(),
                     settings.slowEntriesMax(),
                     settings.largeRequestEntriesMax(),
                     settings.largeReplyEntriesMax());
         }
 
-        private static long orNever(long limit) {
+        private static long unlimitedIfNegative(long limit) {
             return limit < 0 ? Long.MAX_VALUE : limit;
         }
 
-        private static long scaled(long limit, long by) {
-            return limit > Long.MAX_VALUE / by ? Long.MAX_VALUE : limit * by;
+        private static long saturatedMultiply(long limit, long factor) {
+            return limit > Long.MAX_VALUE / factor ? Long.MAX_VALUE : limit * factor;
         }
     }
 
@@ -112,19 +112,19 @@ public final class CommandLogs {
     ///
     /// @param session the client's session
     /// @param amount the duration in microseconds, or the size in bytes
-    void add(CommandLog log, Call call, Session session, long amount, long max) {
+    void add(CommandLog log, Call call, Session session, long amount, long entriesMax) {
         log.add(
                 clock.nowMs() / 1000,
                 amount,
-                arguments(call),
+                argumentsForLog(call),
                 session.connection().remoteAddress(),
                 new String(session.info().name(), StandardCharsets.US_ASCII),
-                max);
+                entriesMax);
     }
 
     /// Copies the arguments for a log entry, shortened as in Redis (slowlog.c, slowlogCreateEntry). If there are more
     /// than 32 arguments, 31 are kept. An argument is cut after 128 bytes. A note says how much is missing.
-    private static List<byte[]> arguments(Call call) {
+    private static List<byte[]> argumentsForLog(Call call) {
         int count = call.count();
         int kept = Math.min(count, ARGUMENTS_MAX);
         var arguments = new ArrayList<byte[]>(kept);
@@ -132,13 +132,13 @@ public final class CommandLogs {
             if (kept < count && i == kept - 1) {
                 arguments.add(ascii("... (" + (count - kept + 1) + " more arguments)"));
             } else {
-                arguments.add(call.isSecret(i) ? REDACTED : truncate(call, i));
+                arguments.add(call.isSecret(i) ? REDACTED : truncateArgument(call, i));
             }
         }
         return arguments;
     }
 
-    private static byte[] truncate(Call call, int index) {
+    private static byte[] truncateArgument(Call call, int index) {
         var argument = call.at(index);
         if (argument.length() <= ARGUMENT_BYTES_MAX) {
             return argument.toBytes();

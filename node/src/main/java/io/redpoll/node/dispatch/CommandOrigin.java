@@ -7,5 +7,5 @@ interface CommandOrigin {
     /// Called on the event loop if the command has found nothing, and blocks.
     ///
     /// @return false if the client has left
-    boolean continueWith(KeyWait wait);
+    boolean blockClientOn(KeyWait wait);
 }

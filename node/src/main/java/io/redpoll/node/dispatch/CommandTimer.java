@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 /// Counts the calls of each command on one event loop, measures their time, and logs slow or large calls.
 ///
 /// Reading the clock costs a tenth of a GET. So the clock is read only once between two commands, and up to
-/// [#SHARED_MAX] consecutive quick commands share one measurement, each counted with the mean. Commands that may be
-/// slow are measured individually. All commands are measured individually if the threshold of the slow log is below
-/// [#EXACT_BELOW_NS], and during a search for hot keys.
+/// [#COMMANDS_PER_MEASUREMENT_MAX] consecutive quick commands share one measurement, each counted with the mean.
+/// Commands that may be slow are measured individually. All commands are measured individually if the threshold of the
+/// slow log is below [#EXACT_TIMING_THRESHOLD_NS], and during a search for hot keys.
 final class CommandTimer {
-    static final int SHARED_MAX = 8;
-    private static final long EXACT_BELOW_NS = 1_000_000;
+    static final int COMMANDS_PER_MEASUREMENT_MAX = 8;
+    private static final long EXACT_TIMING_THRESHOLD_NS = 1_000_000;
 
     /// Commands whose requests and replies are larger than this do not count as quick.
     private static final long QUICK_BYTES_MAX = 4096;
@@ -30,31 +30,31 @@ final class CommandTimer {
     private final LoopCounters counters;
     private final CommandLogs logs;
     private final Monitors monitors;
-    private final boolean[] isQuick;
-    private final int[] pending = new int[SHARED_MAX];
-    private final int[] pendingSlots = new int[SHARED_MAX];
-    private final KeyPositions positions = new KeyPositions();
+    private final boolean[] isQuickByCommandId;
+    private final int[] pendingCommandIds = new int[COMMANDS_PER_MEASUREMENT_MAX];
+    private final int[] pendingSlots = new int[COMMANDS_PER_MEASUREMENT_MAX];
+    private final KeyPositions keyPositions = new KeyPositions();
     private int pendingCount;
     private long pendingBytes;
-    private long sinceNs;
+    private long measurementStartNs;
     private Limits limits = Limits.NONE;
 
     /// The search for hot keys that is running; null if there is none.
     private @Nullable HotKeys hotKeySearch;
 
     /// The cost of commands for each slot; null if it is not counted.
-    private @Nullable SlotCounters slots;
+    private @Nullable SlotCounters slotCounters;
 
     /// How deeply commands are nested: EXEC and scripts run other commands.
-    private int depth;
+    private int nestingDepth;
 
     CommandTimer(LoopCounters counters, CommandLogs logs, Monitors monitors, CommandTable table) {
         this.counters = counters;
         this.logs = logs;
         this.monitors = monitors;
-        int commands = table.all().size();
-        this.isQuick = new boolean[commands];
-        table.all().forEach(command -> isQuick[command.id()] = isQuick(command));
+        int commands = table.allCommands().size();
+        this.isQuickByCommandId = new boolean[commands];
+        table.allCommands().forEach(command -> isQuickByCommandId[command.id()] = isQuick(command));
         counters.commandCounters.resize(commands);
     }
 
@@ -69,97 +69,99 @@ final class CommandTimer {
     /// Called before the first command of a batch.
     void begin() {
         limits = logs.limits();
-        sinceNs = System.nanoTime();
-        hotKeySearch = logs.runningHotKeySearch(sinceNs);
-        slots = counters.slotCounters();
+        measurementStartNs = System.nanoTime();
+        hotKeySearch = logs.runningHotKeySearch(measurementStartNs);
+        slotCounters = counters.slotCounters();
     }
 
     /// Called before each command. A command that is not quick does not share a measurement with those before it.
     ///
-    /// @param before the previous call
-    void next(Command command, @Nullable Call before) {
-        if (pendingCount > 0 && command.id() >= 0 && !isQuick[command.id()]) {
-            endMeasurement(before);
+    /// @param previousCall the previous call
+    void beforeCommand(Command command, @Nullable Call previousCall) {
+        if (pendingCount > 0 && command.id() >= 0 && !isQuickByCommandId[command.id()]) {
+            endMeasurement(previousCall);
         }
     }
 
     /// Called after a command has run and written its reply.
     ///
-    /// @param bytes the size of the request
+    /// @param requestBytes the size of the request
     /// @param replyBytes the size of the reply, in bytes
-    void ran(Command command, Call call, long bytes, int replyBytes, boolean failed) {
+    void afterCommand(Command command, Call call, long requestBytes, int replyBytes, boolean failed) {
         int id = command.id();
-        if (!isQuick[id]) {
+        if (!isQuickByCommandId[id]) {
             limits = logs.limits(); // read again, because this command may be the CONFIG SET that changes them
             if (command.has(Flag.ADMIN)) {
                 logs.writeAuditEntry(call);
             }
         }
         if (failed) {
-            failed(command);
+            countFailure(command);
         }
-        if (slots != null) {
+        if (slotCounters != null) {
             int slot = slotOf(command, call);
             pendingSlots[pendingCount] = slot;
             if (slot != Frame.NO_SLOT) {
-                slots.recordTraffic(slot, bytes, replyBytes);
+                slotCounters.recordTraffic(slot, requestBytes, replyBytes);
             }
         }
-        pending[pendingCount++] = id;
-        pendingBytes += bytes + replyBytes;
+        pendingCommandIds[pendingCount++] = id;
+        pendingBytes += requestBytes + replyBytes;
         if (hotKeySearch != null) {
-            addToHotKeySearch(hotKeySearch, command, call, endMeasurement(call), bytes + replyBytes);
-        } else if (!isQuick[id]
-                || pendingCount == SHARED_MAX
+            addToHotKeySearch(hotKeySearch, command, call, endMeasurement(call), requestBytes + replyBytes);
+        } else if (!isQuickByCommandId[id]
+                || pendingCount == COMMANDS_PER_MEASUREMENT_MAX
                 || pendingBytes > QUICK_BYTES_MAX
-                || limits.slowNs() < EXACT_BELOW_NS) {
+                || limits.slowNs() < EXACT_TIMING_THRESHOLD_NS) {
             endMeasurement(call);
         }
-        if (bytes >= limits.requestBytes() || replyBytes >= limits.replyBytes()) {
-            logIfLarge(command, call, bytes, replyBytes);
+        if (requestBytes >= limits.requestBytes() || replyBytes >= limits.replyBytes()) {
+            logIfLarge(command, call, requestBytes, replyBytes);
         }
-        if (monitors.any() && !command.has(Flag.SKIP_MONITOR)) {
+        if (monitors.hasMonitors() && !command.has(Flag.SKIP_MONITOR)) {
             monitors.broadcast(command, call);
         }
-        if (!isQuick[id]) {
-            hotKeySearch = logs.runningHotKeySearch(sinceNs);
+        if (!isQuickByCommandId[id]) {
+            hotKeySearch = logs.runningHotKeySearch(measurementStartNs);
         }
     }
 
     /// The slot to which the command's cost is attributed. A script's cost goes to the slot of the script's keys, so
     /// the commands that it calls have no slot.
     private int slotOf(Command command, Call call) {
-        if (!command.hasKeys() || call.session().isOfScript()) {
+        if (!command.hasKeys() || call.session().isScriptSession()) {
             return Frame.NO_SLOT;
         }
         if (command.hasOneKey()) {
             return call.at(command.firstKey).slot();
         }
-        command.findKeys(call, positions);
-        return positions.count() == 0 ? Frame.NO_SLOT : call.at(positions.at(0)).slot();
+        command.findKeys(call, keyPositions);
+        return keyPositions.count() == 0
+                ? Frame.NO_SLOT
+                : call.at(keyPositions.positionOf(0)).slot();
     }
 
     /// Adds a command's cost to the search for hot keys. A script's cost is attributed to its declared keys.
     private void addToHotKeySearch(HotKeys search, Command command, Call call, long tookNs, long bytes) {
-        if (depth == 0) {
+        if (nestingDepth == 0) {
             search.recordCommand(tookNs, bytes);
         }
-        if (!command.hasKeys() || call.session().isOfScript()) {
+        if (!command.hasKeys() || call.session().isScriptSession()) {
             return;
         }
-        command.findKeys(call, positions);
-        search.recordKeyCommand(tookNs, bytes, i -> call.at(positions.at(i)), positions.count());
+        command.findKeys(call, keyPositions);
+        search.recordKeyCommand(tookNs, bytes, i -> call.at(keyPositions.positionOf(i)), keyPositions.count());
     }
 
     /// Shows a command to MONITOR clients now, so that it appears before the commands that it runs.
     void showToMonitors(Call call) {
-        if (monitors.any()) {
+        if (monitors.hasMonitors()) {
             monitors.broadcast(call.command(), call);
         }
     }
 
     /// Called when a blocked command has replied, on the event loop of its client.
-    void unblocked(Command command) {
+    void countUnblocked(Command command) {
         counters.clearIfReset();
         counters.commandCounters.recordCall(command.id(), 0, false);
     }
@@ -170,27 +172,27 @@ final class CommandTimer {
     /// @param call the call, with its arguments
     /// @param session the client's session, which differs from the session of the call
     /// @param tookNs how long it ran; as in Redis, the time for which it was blocked does not count
-    void served(Command command, Call call, Session session, long tookNs) {
+    void recordServedLatency(Command command, Call call, Session session, long tookNs) {
         counters.clearIfReset();
         counters.commandCounters.recordDurationOnly(command.id(), tookNs, limits.tracksLatency());
         if (tookNs >= limits.slowNs() && !command.has(Flag.SKIP_SLOWLOG)) {
-            logs.add(logs.slow, call, session, tookNs / 1000, limits.slowMax());
+            logs.add(logs.slowLog, call, session, tookNs / 1000, limits.slowEntriesMax());
         }
     }
 
     /// Nanoseconds since [#begin], provided that no command has been counted since then.
-    long sinceBegin() {
-        return System.nanoTime() - sinceNs;
+    long nanosSinceBatchStart() {
+        return System.nanoTime() - measurementStartNs;
     }
 
     /// Called when a blocked command ends with an error.
-    void failed(Command command) {
+    void countFailure(Command command) {
         counters.clearIfReset();
         counters.commandCounters.countFailedCall(command.id());
     }
 
     /// Called when a command was refused before it ran.
-    void refused(Command command) {
+    void countRejection(Command command) {
         counters.clearIfReset();
         if (command.id() >= 0) {
             counters.commandCounters.countRejectedCall(command.id());
@@ -200,34 +202,34 @@ final class CommandTimer {
     /// Called after the last command of a batch.
     ///
     /// @param last the call of that command
-    void end(@Nullable Call last) {
+    void endBatch(@Nullable Call last) {
         if (pendingCount > 0) {
             endMeasurement(last);
         }
     }
 
     /// When the current measurement began, by `System.nanoTime()`.
-    long sinceNs() {
-        return sinceNs;
+    long measurementStartNs() {
+        return measurementStartNs;
     }
 
     /// Counts the pending commands and begins a new measurement.
     ///
     /// @return the current time, by `System.nanoTime()`
-    long now() {
+    long restartMeasurement() {
         if (pendingCount > 0) {
             endMeasurement(null);
         } else {
-            sinceNs = System.nanoTime();
+            measurementStartNs = System.nanoTime();
         }
-        return sinceNs;
+        return measurementStartNs;
     }
 
     /// @return nanoseconds since the measurement began
     private long endMeasurement(@Nullable Call last) {
         long now = System.nanoTime();
-        long took = now - sinceNs;
-        sinceNs = now;
+        long took = now - measurementStartNs;
+        measurementStartNs = now;
         int count = pendingCount;
         long each = count == 1 ? took : took / count;
         boolean track =
@@ -238,12 +240,12 @@ final class CommandTimer {
         for (int i = 0; i < count; i++) {
             if (isBlocked) {
                 counters.commandCounters.recordDurationOnly(
-                        pending[i], each, false); // it counts as a call when the wait is over
+                        pendingCommandIds[i], each, false); // it counts as a call when the wait is over
             } else {
-                counters.commandCounters.recordCall(pending[i], each, track);
+                counters.commandCounters.recordCall(pendingCommandIds[i], each, track);
             }
-            if (slots != null && pendingSlots[i] != Frame.NO_SLOT) {
-                slots.recordDuration(pendingSlots[i], each);
+            if (slotCounters != null && pendingSlots[i] != Frame.NO_SLOT) {
+                slotCounters.recordDuration(pendingSlots[i], each);
             }
         }
         pendingCount = 0;
@@ -259,42 +261,42 @@ final class CommandTimer {
             return;
         }
         var command = call.command();
-        logs.latency.recordIfSlow(command.has(Flag.FAST) ? "fast-command" : "command", tookNs);
+        logs.latencyEvents.recordIfSlow(command.has(Flag.FAST) ? "fast-command" : "command", tookNs);
         if (tookNs >= limits.slowNs() && !command.has(Flag.SKIP_SLOWLOG)) {
-            logs.add(logs.slow, call, call.session(), tookNs / 1000, limits.slowMax());
+            logs.add(logs.slowLog, call, call.session(), tookNs / 1000, limits.slowEntriesMax());
         }
     }
 
-    private void logIfLarge(Command command, Call call, long bytes, int replyBytes) {
+    private void logIfLarge(Command command, Call call, long requestBytes, int replyBytes) {
         if (command.has(Flag.SKIP_SLOWLOG)) {
             return;
         }
-        if (bytes >= limits.requestBytes()) {
-            logs.add(logs.largeRequests, call, call.session(), bytes, limits.requestsMax());
+        if (requestBytes >= limits.requestBytes()) {
+            logs.add(logs.largeRequestLog, call, call.session(), requestBytes, limits.requestEntriesMax());
         }
         if (replyBytes >= limits.replyBytes()) {
-            logs.add(logs.largeReplies, call, call.session(), replyBytes, limits.repliesMax());
+            logs.add(logs.largeReplyLog, call, call.session(), replyBytes, limits.replyEntriesMax());
         }
     }
 
     /// Called before a command runs other commands, which are counted like all others.
     ///
-    /// @return the value to pass to [#leave]
-    long enter() {
-        end(null);
-        depth++;
-        long outerSinceNs = sinceNs;
-        now();
+    /// @return the value to pass to [#leaveNested]
+    long enterNested() {
+        endBatch(null);
+        nestingDepth++;
+        long outerSinceNs = measurementStartNs;
+        restartMeasurement();
         return outerSinceNs;
     }
 
-    /// Called after the inner commands, with the result of [#enter]. The measurement of the outer command continues and
-    /// includes them.
+    /// Called after the inner commands, with the result of [#enterNested]. The measurement of the outer command
+    /// continues and includes them.
     ///
     /// @param last the call of the last inner command
-    void leave(long entered, @Nullable Call last) {
-        end(last);
-        depth--;
-        sinceNs = entered;
+    void leaveNested(long outerStartNs, @Nullable Call last) {
+        endBatch(last);
+        nestingDepth--;
+        measurementStartNs = outerStartNs;
     }
 }

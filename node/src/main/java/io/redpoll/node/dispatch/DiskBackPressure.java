@@ -14,7 +14,7 @@ public final class DiskBackPressure {
     private final Journal journal;
     private final ServingState state;
     private final Pauses pauses;
-    private final LogThrottle warnings = new LogThrottle(MonotonicClock.SYSTEM);
+    private final LogThrottle warningThrottle = new LogThrottle(MonotonicClock.SYSTEM);
     private boolean hasWarned;
 
     public DiskBackPressure(Journal journal, ServingState state, Pauses pauses) {
@@ -24,14 +24,14 @@ public final class DiskBackPressure {
     }
 
     /// Called when [FileProgress#isCongested()] has changed.
-    public synchronized void update() {
+    public synchronized void onCongestionChanged() {
         boolean isBehind = journal.file().isCongested();
         if (isBehind == state.is(ServingState.DISK_BEHIND)) {
             return;
         }
         if (isBehind) {
             pauses.begin(ServingState.DISK_BEHIND);
-            hasWarned = warnings.tryAcquire();
+            hasWarned = warningThrottle.tryAcquire();
             LOG.log(
                     hasWarned ? Level.WARNING : Level.FINE,
                     "The disk is too slow: {0} MB are not written yet, and clients'' writes wait for that",

@@ -64,10 +64,10 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// How long reads do not try to evict after an eviction has failed. A vain search takes far longer than a read.
     private static final long EVICTION_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final CommandFinder finder;
+    private final CommandFinder commandFinder;
 
     /// Ignores `rename-command`.
-    private final CommandFinder originalFinder;
+    private final CommandFinder originalNameFinder;
 
     private final ServingState state;
     private final Keyspace keyspace;
@@ -76,22 +76,22 @@ public final class Dispatcher implements Runner, ClientLoop {
     private final LongCommands longCommands;
     private final Evictions evictions;
     private final Notifications notifications;
-    private final Offloader workers;
+    private final Offloader offloader;
     private final Clock clock;
     private final Counters allCounters;
     private final CommandTimer timer;
 
     private final Access access;
-    private final HeldSlots held;
+    private final HeldSlots heldSlots;
     private final LoopHandoff handoff;
-    private final ReadyKeys ready;
+    private final ReadyKeys readyKeys;
     private final Execution execution;
     private final BlockedClientWaker waker;
     private final DispatcherServices services;
-    private final SessionWatches watchedKeys;
+    private final SessionWatches sessionWatches;
     private final TransactionDispatcher transactions;
     private final Router router;
-    private final MemoryBackPressure memory;
+    private final MemoryBackPressure memoryBackPressure;
     private final TurnLimit turnLimit = new TurnLimit();
 
     private @Nullable Call currentCall;
@@ -99,7 +99,7 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// Null except on a worker thread, while it runs a client's command.
     private @Nullable CommandOrigin origin;
 
-    private boolean executing;
+    private boolean isExecuting;
 
     /// Whether there was enough memory for the current command's writes, as far as can be known before it runs.
     private boolean hasRoom;
@@ -108,49 +108,64 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// size.
     private int replyStart;
 
-    private Command[] commands = new Command[64];
-    private Slice[] keys = new Slice[0];
+    private Command[] batchCommands = new Command[64];
+    private Slice[] batchFirstKeys = new Slice[0];
     private Slice[] prefetchedKeys = new Slice[64];
     private long nowMs;
-    private long batchBeganNs;
-    private long evictionFailedNs = System.nanoTime() - EVICTION_RETRY_NS;
+    private long batchStartedAtNs;
+    private long evictionFailedAtNs = System.nanoTime() - EVICTION_RETRY_NS;
 
     /// The session's journal position before the current command. Only used in assertions.
-    private long writtenBefore;
+    private long writtenPositionBefore;
 
-    /// @param standbys creates the dispatcher that serves the event loop while a slow command occupies this one
-    Dispatcher(DispatcherDependencies shared, Offloader workers, Supplier<Dispatcher> standbys, LoopCounters counters) {
-        var table = shared.commands().get();
-        var waits = shared.keyWaits();
-        var inTransit = shared.keysInTransit();
-        this.finder = new CommandFinder(table, false);
-        this.originalFinder = new CommandFinder(table, true);
-        this.state = shared.state();
-        this.keyspace = shared.keyspace();
-        this.pauses = shared.pauses();
-        this.longCommands = shared.longCommands();
-        this.evictions = shared.evictions();
-        this.notifications = shared.observers().notifications();
-        this.workers = workers;
-        this.clock = shared.clock();
-        this.allCounters = shared.counters();
+    /// @param standbyFactory creates the dispatcher that serves the event loop while a slow command occupies this
+    ///     one
+    Dispatcher(
+            DispatcherDependencies dependencies,
+            Offloader offloader,
+            Supplier<Dispatcher> standbyFactory,
+            LoopCounters counters) {
+        var table = dependencies.commands().get();
+        var waits = dependencies.keyWaits();
+        var inTransit = dependencies.keysInTransit();
+        this.commandFinder = new CommandFinder(table, false);
+        this.originalNameFinder = new CommandFinder(table, true);
+        this.state = dependencies.state();
+        this.keyspace = dependencies.keyspace();
+        this.pauses = dependencies.pauses();
+        this.longCommands = dependencies.longCommands();
+        this.evictions = dependencies.evictions();
+        this.notifications = dependencies.observers().notifications();
+        this.offloader = offloader;
+        this.clock = dependencies.clock();
+        this.allCounters = dependencies.counters();
 
-        this.ready = new ReadyKeys(waits);
-        var notifier = shared.observers().newNotifier(ready);
+        this.readyKeys = new ReadyKeys(waits);
+        var notifier = dependencies.observers().newNotifier(readyKeys);
         this.invalidator = notifier.invalidator();
-        this.timer = new CommandTimer(counters, shared.logs(), shared.monitors(), table);
+        this.timer = new CommandTimer(counters, dependencies.logs(), dependencies.monitors(), table);
         this.access = keyspace.openAccess();
-        var journaller = new CommandJournaller(shared.journal());
-        this.held = new HeldSlots(keyspace.locks(), longCommands);
-        this.handoff = new LoopHandoff(longCommands, standbys, held);
+        var journaller = new CommandJournaller(dependencies.journal());
+        this.heldSlots = new HeldSlots(keyspace.locks(), longCommands);
+        this.handoff = new LoopHandoff(longCommands, standbyFactory, heldSlots);
         var moving = new MovingKeys(access, inTransit);
-        this.router = new Router(state, shared.journal(), held, moving, inTransit);
-        this.memory = new MemoryBackPressure(keyspace.evictionLimit());
+        this.router = new Router(state, dependencies.journal(), heldSlots, moving, inTransit);
+        this.memoryBackPressure = new MemoryBackPressure(keyspace.evictionLimit());
         this.execution = new Execution(
-                state, keyspace, notifications, waits, longCommands, access, held, journaller, notifier, counters);
-        this.watchedKeys = new SessionWatches(state, shared.observers().watches(), access, held);
+                state, keyspace, notifications, waits, longCommands, access, heldSlots, journaller, notifier, counters);
+        this.sessionWatches = new SessionWatches(state, dependencies.observers().watches(), access, heldSlots);
         this.transactions = new TransactionDispatcher(
-                this, state, notifications, access, held, router, handoff, journaller, timer, watchedKeys, moving);
+                this,
+                state,
+                notifications,
+                access,
+                heldSlots,
+                router,
+                handoff,
+                journaller,
+                timer,
+                sessionWatches,
+                moving);
         var scripts = new ScriptDispatcher(
                 this,
                 timer,
@@ -158,9 +173,9 @@ public final class Dispatcher implements Runner, ClientLoop {
                 table,
                 allCounters,
                 longCommands,
-                shared.scriptsMayDebug(),
+                dependencies.scriptsMayDebug(),
                 access,
-                held,
+                heldSlots,
                 router,
                 handoff);
         this.services = new DispatcherServices(
@@ -169,15 +184,15 @@ public final class Dispatcher implements Runner, ClientLoop {
                 keyspace,
                 waits,
                 allCounters,
-                shared.flushCount(),
+                dependencies.flushCount(),
                 timer,
                 access,
                 journaller,
-                held,
+                heldSlots,
                 router,
                 handoff,
                 execution,
-                watchedKeys,
+                sessionWatches,
                 transactions,
                 scripts);
         this.waker = new BlockedClientWaker(
@@ -185,15 +200,15 @@ public final class Dispatcher implements Runner, ClientLoop {
                 waits,
                 inTransit,
                 longCommands,
-                workers,
+                offloader,
                 services,
                 access,
-                held,
+                heldSlots,
                 invalidator,
                 timer,
                 execution,
-                ready);
-        growTo(64);
+                readyKeys);
+        growBatchArrays(64);
     }
 
     @Override
@@ -219,8 +234,8 @@ public final class Dispatcher implements Runner, ClientLoop {
         return origin;
     }
 
-    void origin(@Nullable CommandOrigin next) {
-        origin = next;
+    void origin(@Nullable CommandOrigin newOrigin) {
+        origin = newOrigin;
     }
 
     Access access() {
@@ -229,26 +244,26 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// Frees the heap memory that was allocated for a command with very many keys.
     void releaseKeyPositions() {
-        router.positions().clear();
+        router.keyPositions().clear();
     }
 
     /// Makes this dispatcher wait for locks without a time limit. For a thread that serves no other client.
     public void disableLockTimeout() {
-        held.disableTimeout();
+        heldSlots.disableTimeout();
     }
 
     /// Like [#disableLockTimeout()], for a worker thread.
     void useOnWorkerThread() {
-        held.useOnWorkerThread();
+        heldSlots.useOnWorkerThread();
     }
 
-    private void growTo(int count) {
-        int old = keys.length;
-        keys = java.util.Arrays.copyOf(keys, count);
+    private void growBatchArrays(int count) {
+        int old = batchFirstKeys.length;
+        batchFirstKeys = java.util.Arrays.copyOf(batchFirstKeys, count);
         for (int i = old; i < count; i++) {
-            keys[i] = new Slice();
+            batchFirstKeys[i] = new Slice();
         }
-        commands = java.util.Arrays.copyOf(commands, count);
+        batchCommands = java.util.Arrays.copyOf(batchCommands, count);
         prefetchedKeys = java.util.Arrays.copyOf(prefetchedKeys, count);
     }
 
@@ -267,24 +282,24 @@ public final class Dispatcher implements Runner, ClientLoop {
     private int runBatch(Session session, Requests requests) {
         nowMs = clock.nowMs();
         router.beginBatch();
-        memory.update(nowMs);
+        memoryBackPressure.update(nowMs);
         int count = requests.count();
-        prepare(session, requests, count);
+        prepareBatch(session, requests, count);
         invalidator.beginBatch(session);
         int wakeUps = pauses.wakeUps();
         int done = 0;
         timer.begin();
-        batchBeganNs = timer.sinceNs();
+        batchStartedAtNs = timer.measurementStartNs();
         try {
             while (done < count && mayContinueBatch(session, done) && runRequest(session, requests, done, wakeUps)) {
                 done++;
             }
             serveBlockedClients();
         } finally {
-            held.release();
+            heldSlots.release();
             invalidator.endBatch();
         }
-        timer.end(currentCall);
+        timer.endBatch(currentCall);
         return done;
     }
 
@@ -293,21 +308,21 @@ public final class Dispatcher implements Runner, ClientLoop {
                 && !session.isClosing()
                 && !handoff.isActive()
                 && (done == 0 || session.reply().size() <= BATCH_REPLY_BYTES_MAX)
-                && timer.sinceNs() - batchBeganNs <= BATCH_NS_MAX;
+                && timer.measurementStartNs() - batchStartedAtNs <= BATCH_NS_MAX;
     }
 
-    private void prepare(Session session, Requests requests, int count) {
-        if (count > keys.length) {
-            growTo(count);
+    private void prepareBatch(Session session, Requests requests, int count) {
+        if (count > batchFirstKeys.length) {
+            growBatchArrays(count);
         }
         access.begin(session.db(), nowMs);
         int prefetchCount = 0;
         for (int i = 0; i < count; i++) {
-            commands[i] = commandOf(session, requests, i);
-            int at = commands[i].firstKey;
+            batchCommands[i] = commandOf(session, requests, i);
+            int at = batchCommands[i].firstKey;
             if (at > 0 && at < requests.argumentCount(i)) {
-                keys[i].point(requests.address(i, at), requests.length(i, at));
-                prefetchedKeys[prefetchCount++] = keys[i];
+                batchFirstKeys[i].point(requests.address(i, at), requests.length(i, at));
+                prefetchedKeys[prefetchCount++] = batchFirstKeys[i];
             }
         }
         if (prefetchCount >= PREFETCH_KEYS_MIN) {
@@ -316,107 +331,108 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     public Command commandOf(Session session, Requests requests, int request) {
-        return (session.caller() == Caller.INTERNAL ? originalFinder : finder).find(requests, request);
+        return (session.caller() == Caller.INTERNAL ? originalNameFinder : commandFinder).find(requests, request);
     }
 
     /// Runs one request; false if it must be tried again later.
     ///
     /// @param wakeUps the result of [Pauses#wakeUps()] when the batch began
     private boolean runRequest(Session session, Requests requests, int request, int wakeUps) {
-        var command = commands[request];
-        if (turnLimit.holdsBack(session, command)) {
+        var command = batchCommands[request];
+        if (turnLimit.deferIfOverLimit(session, command)) {
             return false;
         }
-        if (!handoff.prepare(session, command)) {
+        if (!handoff.prepareForCommand(session, command)) {
             return false;
         }
-        timer.next(command, currentCall);
+        timer.beforeCommand(command, currentCall);
         var reply = session.reply();
         replyStart = reply.size();
         session.info().countCommand(command.name);
         var call = beginCall(session, command, requests, request);
-        if (command == Command.UNKNOWN && HttpRequestGuard.refuse(call.at(0), session)) {
+        if (command == Command.UNKNOWN && HttpRequestGuard.closeIfHttp(call.at(0), session)) {
             return true;
         }
-        executing = false;
+        isExecuting = false;
         execution.begin();
         boolean failed = false;
         boolean isRefused = false;
         boolean wasOffloaded = false;
         assert rememberWrittenPosition(session);
         try {
-            var refused = Admission.check(call, state);
+            var refused = Admission.checkClientCommand(call, state);
             if (refused != null) {
                 throw refused;
             }
             if (Admission.isPaused(command, call, session, state)) {
-                throw Route.LATER;
+                throw Route.RETRY_LATER;
             }
-            if (session.isQueueing() && !isTransactionControl(command)) {
-                queue(session, command, call, requests, request);
+            if (session.isInMulti() && !isTransactionControl(command)) {
+                queueInTransaction(session, command, call, requests, request);
             } else {
                 execute(session, command, call, requests, request);
             }
         } catch (CommandException e) {
             if (Route.isHeldBack(e)) {
                 assert hasWrittenNothing(session) : command + " has written and is to run again";
-                held.release();
+                heldSlots.release();
                 invalidator.endCommand();
-                if (e == Route.LATER) {
-                    pauses.await(session, held.takeRefusedSlot(), wakeUps);
+                if (e == Route.RETRY_LATER) {
+                    pauses.pauseSession(session, heldSlots.takeRefusedSlot(), wakeUps);
                 } else {
-                    awaitRoute(session);
+                    scheduleRouteRetry(session);
                 }
                 return false;
             }
-            failed = refuse(session, command, replyStart, e);
+            failed = replyWithError(session, command, replyStart, e);
             isRefused = !failed;
         } catch (OffloadException e) {
             reply.truncate(replyStart);
-            held.release();
-            workers.offload(call, this);
+            heldSlots.release();
+            offloader.offload(call, this);
             wasOffloaded = true;
         }
         if (session.isOffloaded()) {
-            recordOffloadedCall(session, command, call, failed);
+            recordOffloadedCallStats(session, command, call, failed);
         } else if (wasOffloaded || execution.hasRun()) {
-            recordCall(session, command, call, requests, request, replyStart, failed);
+            recordCallStats(session, command, call, requests, request, replyStart, failed);
         } else if (isRefused) {
-            long beganNs = timer.sinceNs();
-            turnLimit.count(session, command, timer.now() - beganNs); // checking the user's patterns may be slow
+            long beganNs = timer.measurementStartNs();
+            turnLimit.recordElapsedTime(
+                    session, command, timer.restartMeasurement() - beganNs); // checking the user's patterns may be slow
         }
-        if (session.options().isAsking() && !command.name.equals("asking") && !session.isQueueing()) {
-            session.options().asking(false);
+        if (session.options().isAsking() && !command.name.equals("asking") && !session.isInMulti()) {
+            session.options().setAsking(false);
         }
         if (session.options().replyMode() != ClientOptions.ReplyMode.ON) {
-            session.muteFrom(replyStart, Admission.repliesByPush(command));
+            session.applyReplyMode(replyStart, Admission.repliesByPush(command));
         }
         invalidator.endCommand();
         resetClientCaching(session, command);
         return true;
     }
 
-    private static void awaitRoute(Session session) {
-        session.await(() -> {});
+    private static void scheduleRouteRetry(Session session) {
+        session.beginWait(() -> {});
         if (session.caller() == Caller.CLIENT && !session.isOffloaded()) { // others try again by themselves
             session.connection().schedule(session::wake, ROUTE_RETRY_MS);
         }
     }
 
     private boolean rememberWrittenPosition(Session session) {
-        writtenBefore = session.dependencies().writtenPosition();
+        writtenPositionBefore = session.replyDependencies().writtenPosition();
         return true;
     }
 
     private boolean hasWrittenNothing(Session session) {
-        return session.dependencies().writtenPosition() == writtenBefore;
+        return session.replyDependencies().writtenPosition() == writtenPositionBefore;
     }
 
     /// Resets CLIENT CACHING, which applies to only one command or transaction (networking.c, resetClient).
     private static void resetClientCaching(Session session, Command command) {
         var mode = session.subscriptions().tracking();
-        if (mode != null && mode.isCaching() && !session.isQueueing() && !command.name.startsWith("client|")) {
-            mode.caching(false);
+        if (mode != null && mode.hasCachingFlag() && !session.isInMulti() && !command.name.startsWith("client|")) {
+            mode.setCachingFlag(false);
         }
     }
 
@@ -424,32 +440,32 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// command should have been part of it. A nested MULTI, which runs and fails, does not have this effect.
     ///
     /// @return whether the command ran
-    boolean refuse(Session session, Command command, int replyStart, CommandException error) {
+    boolean replyWithError(Session session, Command command, int replyStart, CommandException error) {
         boolean ran = execution.hasRun();
         if (!ran) {
-            timer.refused(command);
+            timer.countRejection(command);
         }
-        if (!error.isCounted()) {
+        if (!error.isCountedInStats()) {
             allCounters.error(error.code());
         }
         session.reply().truncate(replyStart);
         var transaction = session.transaction();
-        if (transaction == null || !transaction.isOpen() || executing) {
-            var text = error.wire();
+        if (transaction == null || !transaction.isOpen() || isExecuting) {
+            var text = error.wireBytes();
             boolean isCut = session.ignoresResults() && text.length > LOGGED_ERROR_BYTES_MAX;
             session.reply().error(isCut ? Arrays.copyOf(text, LOGGED_ERROR_BYTES_MAX) : text);
         } else if (command.name.equals("exec")) {
             // As in Redis: an EXEC that is refused ends the transaction (server.c, rejectCommand).
-            watchedKeys.discard(session);
-            session.reply().error(CommandException.execAborted(error).wire());
+            sessionWatches.discardTransaction(session);
+            session.reply().error(CommandException.execAborted(error).wireBytes());
         } else {
-            session.reply().error(error.wire());
-            transaction.refuse();
+            session.reply().error(error.wireBytes());
+            transaction.markQueueingError();
         }
         return ran;
     }
 
-    private void recordCall(
+    private void recordCallStats(
             Session session,
             Command command,
             Call call,
@@ -458,22 +474,22 @@ public final class Dispatcher implements Runner, ClientLoop {
             int replyStart,
             boolean failed) {
         long bytes = requests.endAddress(request) - requests.startAddress(request);
-        long beganNs = timer.sinceNs();
-        timer.ran(command, call, bytes, session.reply().size() - replyStart, failed);
-        turnLimit.count(session, command, timer.sinceNs() - beganNs);
+        long beganNs = timer.measurementStartNs();
+        timer.afterCommand(command, call, bytes, session.reply().size() - replyStart, failed);
+        turnLimit.recordElapsedTime(session, command, timer.measurementStartNs() - beganNs);
     }
 
     @Override
-    public void unblocked(Command command) {
-        currentLoopDispatcher().timer.unblocked(command);
+    public void onUnblocked(Command command) {
+        currentLoopDispatcher().timer.countUnblocked(command);
     }
 
     /// Records failure and latency of a call that was moved to this thread. The call itself has been counted already.
-    private void recordOffloadedCall(Session session, Command command, Call call, boolean failed) {
+    private void recordOffloadedCallStats(Session session, Command command, Call call, boolean failed) {
         if (failed) {
-            timer.failed(command);
+            timer.countFailure(command);
         }
-        timer.served(command, call, session.delegation().client(), timer.sinceBegin());
+        timer.recordServedLatency(command, call, session.delegation().client(), timer.nanosSinceBatchStart());
     }
 
     private Call beginCall(Session session, Command command, Requests requests, int request) {
@@ -495,24 +511,25 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// Runs a command that was admitted.
     private void execute(Session session, Command command, Call call, Requests requests, int request) {
-        executing = true;
+        isExecuting = true;
         if (call.count() > LoopLimits.ARGUMENTS_MAX) {
             requireFewArguments(command, call);
             if (call.count() > CommandMemory.ARGUMENTS_MAX && !call.isFromServer()) {
-                throw CommandException.NEEDS_TOO_MUCH; // before a worker thread keeps them while it waits for a lock
+                throw CommandException
+                        .NEEDS_TOO_MUCH_MEMORY; // before a worker thread keeps them while it waits for a lock
             }
             if (command.mayMoveToWorker() && !command.has(Flag.BLOCKING)) {
-                call.expect(Long.MAX_VALUE);
+                call.expectWork(Long.MAX_VALUE);
             }
         }
         if (command.has(Flag.BLOCKING)) {
             requireRoomForEvents();
         }
         if (command.hasOneKey()) {
-            var key = keys[request];
+            var key = batchFirstKeys[request];
             call.at(command.firstKey).point(key);
             int slot = key.slot();
-            router.routeTo(slot, command, session);
+            router.requireSlotServedHere(slot, command, session);
             makeRoom(call);
             router.lockSlot(slot, call);
             runLocked(call, command.handler, slot, requests, request);
@@ -521,33 +538,33 @@ public final class Dispatcher implements Runner, ClientLoop {
         }
         var handler = command.prepare(call);
         if (!command.hasKeys()) {
-            held.release();
+            heldSlots.release();
             if (command.isWrite) {
                 makeRoom(call);
                 router.lockAll(call);
             }
             runLocked(call, handler, Frame.NO_SLOT, requests, request);
             serveBlockedClients();
-            held.release();
+            heldSlots.release();
             return;
         }
-        held.begin();
+        heldSlots.begin();
         makeRoom(call);
-        router.addSlots(command, call);
+        router.addKeySlots(command, call);
         prefetchKeys(call);
-        router.lockAdded(call);
-        runLocked(call, handler, held.onlySlot(), requests, request);
+        router.routeAndLockAdded(call);
+        runLocked(call, handler, heldSlots.onlySlot(), requests, request);
         serveBlockedClients();
-        held.release();
+        heldSlots.release();
     }
 
     /// Prefetches the records of several keys together, so that their cache misses overlap.
     private void prefetchKeys(Call call) {
-        var positions = router.positions();
+        var positions = router.keyPositions();
         int count = Math.min(positions.count(), prefetchedKeys.length);
         if (count >= PREFETCH_KEYS_MIN) {
             for (int i = 0; i < count; i++) {
-                prefetchedKeys[i] = call.at(positions.at(i));
+                prefetchedKeys[i] = call.at(positions.positionOf(i));
             }
             access.prefetch(prefetchedKeys, count);
         }
@@ -567,13 +584,13 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     /// Reads the clock again if this thread may have waited long for its locks.
-    void afterLocking() {
-        if (held.waitsWithoutTimeout()) {
+    void refreshTimeAfterLocking() {
+        if (heldSlots.waitsWithoutTimeout()) {
             nowMs = clock.nowMs();
         }
     }
 
-    /// When the batch in progress began; see also [#afterLocking()].
+    /// When the batch in progress began; see also [#refreshTimeAfterLocking()].
     long nowMs() {
         return nowMs;
     }
@@ -594,7 +611,7 @@ public final class Dispatcher implements Runner, ClientLoop {
             if (keyspace.isOverLimit()) {
                 requireRoomForEvents();
             }
-        } else if (batchBeganNs - evictionFailedNs < EVICTION_RETRY_NS && command.isRead && !isMemoryShort) {
+        } else if (batchStartedAtNs - evictionFailedAtNs < EVICTION_RETRY_NS && command.isRead && !isMemoryShort) {
             return;
         }
         makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isMemoryShort && needsMemory(command)), session);
@@ -602,7 +619,7 @@ public final class Dispatcher implements Runner, ClientLoop {
             awaitReservations(session);
         }
         if (isMemoryShort && command.group() == Group.SCRIPTING && !command.isWrite && command.mayWrite(call)) {
-            memory.holdBack();
+            memoryBackPressure.holdBackUnlessTimedOut();
             awaitReservations(session);
         }
     }
@@ -617,25 +634,25 @@ public final class Dispatcher implements Runner, ClientLoop {
         if (grows) {
             requireRoomForEvents();
         }
-        held.release();
+        heldSlots.release();
         access.begin(0, nowMs);
         boolean hasEvicted = evictions.makeRoom(access);
         if (!hasEvicted) {
-            evictionFailedNs = batchBeganNs;
+            evictionFailedAtNs = batchStartedAtNs;
         }
         hasRoom = hasEvicted && !isMemoryShort;
         // Invalidations of evicted keys precede the reply, and are sent even if the command fails.
         replyStart = session.reply().size();
         if (!hasRoom && grows) {
             if (isMemoryShort) {
-                memory.holdBack();
+                memoryBackPressure.holdBackUnlessTimedOut();
             }
             if (!hasEvicted && access.slotAwaitedByEviction() >= 0) {
-                held.hold(access.slotAwaitedByEviction()); // holds the command back until that slot is free
+                heldSlots.lockOnly(access.slotAwaitedByEviction()); // holds the command back until that slot is free
                 throw Route.LOCK_IS_TAKEN;
             }
-            throw longCommands.isEverythingHeld() && !session.isOffloaded()
-                    ? longCommands.refusal()
+            throw longCommands.areAllSlotsHeld() && !session.isOffloaded()
+                    ? longCommands.lockConflictError()
                     : CommandException.OUT_OF_MEMORY;
         }
     }
@@ -659,14 +676,14 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     private boolean isMemoryShort(Session session) {
-        return memory.isShort()
+        return memoryBackPressure.isMemoryShort()
                 && (session.caller() == Caller.CLIENT || session.isSlotMigration())
                 && !state.is(ServingState.REPLICA);
     }
 
     /// Runs a handler with the locks held, then records what it changed.
     private void runLocked(Call call, Handler handler, int slot, Requests requests, int request) {
-        afterLocking();
+        refreshTimeAfterLocking();
         long start = requests.isInline(request) ? 0 : requests.startAddress(request);
         execution.run(
                 call,
@@ -678,18 +695,18 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     /// Queues a command of a transaction.
-    private void queue(Session session, Command command, Call call, Requests requests, int request) {
+    private void queueInTransaction(Session session, Command command, Call call, Requests requests, int request) {
         requireFewArguments(command, call);
         if (command.hasKeys() && state.isClusterEnabled()) {
-            held.begin();
-            router.addRouted(session, command, call);
-            held.release();
+            heldSlots.begin();
+            router.addSlotsAndRoute(session, command, call);
+            heldSlots.release();
         }
         // Queueing itself needs memory, so a client is refused if there is none. The node's own transactions may still
         // delete keys. Near the ceiling, which may pass in a moment, only commands that add data wait.
         boolean grows = isMemoryShort(session) ? needsMemory(command) : session.caller() != Caller.INTERNAL;
         makeRoom(grows || command.has(Flag.GROWS), session);
-        transactions.queue(session, command, call, requests, request);
+        transactions.queueCommand(session, command, call, requests, request);
     }
 
     /// Begins a transaction, or a script outside of one.
@@ -716,14 +733,14 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// Runs a command of the script in progress, whose keys are locked.
     void runInScript(Session session, Command command, Call call, int slot) {
-        timer.next(command, null);
+        timer.beforeCommand(command, null);
         try {
             execution.runInGroup(call, slot, 0, 0, nowMs);
         } catch (CommandException e) {
-            timer.ran(command, call, 0, session.reply().size(), true);
+            timer.afterCommand(command, call, 0, session.reply().size(), true);
             throw e;
         }
-        timer.ran(command, call, 0, session.reply().size(), false);
+        timer.afterCommand(command, call, 0, session.reply().size(), false);
     }
 
     Call newCall(Session session, Command command) {
@@ -732,33 +749,33 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// Serves clients blocked on keys that the command in progress changed, unless the keys have expired meanwhile.
     void serveBlockedClients() {
-        if (ready.any()) {
-            waker.serve(clock.nowMs());
+        if (readyKeys.hasAny()) {
+            waker.serveReadyKeys(clock.nowMs());
         }
     }
 
     @Override
-    public void retry(KeyWaits.Queue queue, @Nullable KeyWait only) {
+    public void retryBlockedClients(KeyWaits.Queue queue, @Nullable KeyWait only) {
         if (handoff.isActive()) {
-            handoff.standby().retry(queue, only);
+            handoff.standby().retryBlockedClients(queue, only);
             return;
         }
         nowMs = clock.nowMs();
         try {
             if (only == null) {
-                ready.add(queue);
+                readyKeys.add(queue);
             } else {
                 waker.serveDeferred(only, queue, nowMs);
             }
             serveBlockedClients();
         } finally {
-            held.release();
+            heldSlots.release();
             invalidator.endBatch();
         }
     }
 
     @Override
-    public void closed(Session session) {
-        currentLoopDispatcher().watchedKeys.discard(session);
+    public void onSessionClosed(Session session) {
+        currentLoopDispatcher().sessionWatches.discardTransaction(session);
     }
 }

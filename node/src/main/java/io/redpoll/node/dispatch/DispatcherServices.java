@@ -31,14 +31,14 @@ final class DispatcherServices implements DispatchControl {
     private final CommandTimer timer;
     private final Access access;
     private final CommandJournaller journaller;
-    private final HeldSlots held;
+    private final HeldSlots heldSlots;
     private final Router router;
     private final LoopHandoff handoff;
     private final Execution execution;
-    private final SessionWatches watchedKeys;
+    private final SessionWatches sessionWatches;
     private final TransactionDispatcher transactions;
-    private final ScriptDispatcher script;
-    private final KeyPositions positions = new KeyPositions();
+    private final ScriptDispatcher scriptDispatcher;
+    private final KeyPositions keyPositions = new KeyPositions();
 
     DispatcherServices(
             Dispatcher dispatcher,
@@ -50,13 +50,13 @@ final class DispatcherServices implements DispatchControl {
             CommandTimer timer,
             Access access,
             CommandJournaller journaller,
-            HeldSlots held,
+            HeldSlots heldSlots,
             Router router,
             LoopHandoff handoff,
             Execution execution,
-            SessionWatches watchedKeys,
+            SessionWatches sessionWatches,
             TransactionDispatcher transactions,
-            ScriptDispatcher script) {
+            ScriptDispatcher scriptDispatcher) {
         this.dispatcher = dispatcher;
         this.flushCount = flushCount;
         this.state = state;
@@ -67,20 +67,20 @@ final class DispatcherServices implements DispatchControl {
         this.timer = timer;
         this.access = access;
         this.journaller = journaller;
-        this.held = held;
+        this.heldSlots = heldSlots;
         this.router = router;
         this.handoff = handoff;
         this.execution = execution;
-        this.watchedKeys = watchedKeys;
+        this.sessionWatches = sessionWatches;
         this.transactions = transactions;
-        this.script = script;
+        this.scriptDispatcher = scriptDispatcher;
     }
 
     @Override
-    public void runQueued(Session session) {
+    public void runTransaction(Session session) {
         var transaction = session.transaction();
-        if (transaction != null && transaction.isOpen() && !transaction.isRefused()) {
-            makeRoomForQueued(session, transaction.grows());
+        if (transaction != null && transaction.isOpen() && !transaction.hasQueueingError()) {
+            makeRoomForQueued(session, transaction.isDeniedOnOom());
             if (transaction.hasWrites()) {
                 dispatcher.awaitReservations(session);
             }
@@ -97,7 +97,7 @@ final class DispatcherServices implements DispatchControl {
             if (Route.isHeldBack(e)) {
                 throw e;
             }
-            discard(session);
+            discardTransaction(session);
             throw CommandException.execAborted(e);
         }
     }
@@ -113,60 +113,60 @@ final class DispatcherServices implements DispatchControl {
     }
 
     @Override
-    public void discard(Session session) {
-        watchedKeys.discard(session);
+    public void discardTransaction(Session session) {
+        sessionWatches.discardTransaction(session);
     }
 
     @Override
     public void watch(Session session, Slice key) {
-        watchedKeys.watch(session, key);
+        sessionWatches.watch(session, key);
     }
 
     @Override
     public void unwatch(Session session) {
-        watchedKeys.unwatch(session);
+        sessionWatches.unwatch(session);
     }
 
     @Override
     public void runScript(Call call, ScriptCalls.Bounds bounds, Consumer<ScriptCalls> body) {
         var session = call.session();
         boolean isTransaction = transactions.isRunning();
-        if (bounds.locksAllSlots() && !held.holdsAll()) {
-            router.widenToAll(call);
-            dispatcher.afterLocking();
+        if (bounds.locksAllSlots() && !heldSlots.holdsAll()) {
+            router.widenLocksToAllSlots(call);
+            dispatcher.refreshTimeAfterLocking();
         }
         int delayingRestrictions = bounds.isReadOnly()
                 ? ServingState.BETWEEN_MASTERS
                 : ServingState.STANDS_STILL | ServingState.BETWEEN_MASTERS;
         if ((state.restrictions() & delayingRestrictions) != 0 && !isTransaction) {
-            held.release();
-            throw Route.LATER;
+            heldSlots.release();
+            throw Route.RETRY_LATER;
         }
         var refused = Admission.checkScript(bounds, state, dispatcher.hasRoom());
         if (refused != null) {
             throw refused;
         }
-        if (held.holdsAll() && !isTransaction) {
+        if (heldSlots.holdsAll() && !isTransaction) {
             router.requireNothingFrozen();
         }
-        access.setHoldsAllLocks(held.holdsAll());
+        access.setHoldsAllLocks(heldSlots.holdsAll());
         if (!isTransaction) {
             dispatcher.beginGroup();
         }
-        long entered = timer.enter();
+        long entered = timer.enterNested();
         try {
-            script.begin(call, bounds, dispatcher.hasRoom());
-            body.accept(script);
+            scriptDispatcher.begin(call, bounds, dispatcher.hasRoom());
+            body.accept(scriptDispatcher);
         } finally {
-            script.end();
-            timer.leave(entered, null);
-            access.setHoldsAllLocks(isTransaction && held.holdsAll());
+            scriptDispatcher.endScript();
+            timer.leaveNested(entered, null);
+            access.setHoldsAllLocks(isTransaction && heldSlots.holdsAll());
             // The script's changes are already in the journal; the call itself changed nothing.
             access.begin(session.db(), dispatcher.nowMs());
             if (!isTransaction) {
                 long position = journaller.endGroup();
                 if (position > 0) {
-                    session.dependencies().writtenPosition(position);
+                    session.replyDependencies().noteWrittenPosition(position);
                 }
             }
         }
@@ -175,7 +175,7 @@ final class DispatcherServices implements DispatchControl {
     @Override
     public void handOffLoop() {
         handoff.begin();
-        if (!handoff.isActive() && dispatcher.waker().mayMove()) {
+        if (!handoff.isActive() && dispatcher.waker().canMoveToWorker()) {
             throw OffloadException.INSTANCE;
         }
     }
@@ -186,20 +186,20 @@ final class DispatcherServices implements DispatchControl {
     }
 
     @Override
-    public boolean isStandby() {
+    public boolean isLoopHandedOff() {
         return handoff.isStandby();
     }
 
     @Override
-    public void withSlot(Call call, int slot, Runnable task) {
-        if (!transactions.isRunning() && !call.session().isOfScript()) {
-            held.hold(slot);
+    public void runWithSlotLocked(Call call, int slot, Runnable task) {
+        if (!transactions.isRunning() && !call.session().isScriptSession()) {
+            heldSlots.lockOnly(slot);
         }
-        if (held.holds(slot)) {
+        if (heldSlots.holds(slot)) {
             task.run();
             return;
         }
-        if (!keyspace.locks().tryLockOutOfOrder(slot, ScriptDispatcher.EXTRA_LOCK_NS_MAX)) {
+        if (!keyspace.locks().tryLockOutOfOrder(slot, ScriptDispatcher.EXTRA_LOCK_TIMEOUT_NS)) {
             throw CommandException.BUSY;
         }
         try {
@@ -210,15 +210,15 @@ final class DispatcherServices implements DispatchControl {
     }
 
     @Override
-    public void monitored(Call call) {
+    public void sendToMonitors(Call call) {
         timer.showToMonitors(call);
     }
 
     @Override
-    public void await(Call call, AwaitedKeys awaited) {
+    public void blockOnKeys(Call call, AwaitedKeys awaited) {
         var origin = dispatcher.origin();
         var loop = origin == null ? dispatcher : origin.loop();
-        var wait = new KeyWait(waits, loop, allCounters, call, awaited, otherSlots(call, awaited));
+        var wait = new KeyWait(waits, loop, allCounters, call, awaited, slotsOfUnawaitedKeys(call, awaited));
         if (origin == null) {
             wait.begin(call);
         } else {
@@ -227,41 +227,41 @@ final class DispatcherServices implements DispatchControl {
         if (state.isClusterEnabled()) {
             // The cluster map may have changed since the route was checked, and other clients may have been redirected
             // before this one began to wait.
-            wait.redirect(state);
+            wait.redirectIfSlotMoved(state);
         }
     }
 
     /// Slots of keys that the call needs but does not wait for.
-    private int[] otherSlots(Call call, AwaitedKeys awaited) {
-        call.command().findKeys(call, positions);
-        return IntStream.range(0, positions.count())
-                .map(positions::at)
-                .filter(at -> at < awaited.firstKey() || at > awaited.lastKey())
+    private int[] slotsOfUnawaitedKeys(Call call, AwaitedKeys awaited) {
+        call.command().findKeys(call, keyPositions);
+        return IntStream.range(0, keyPositions.count())
+                .map(keyPositions::positionOf)
+                .filter(at -> at < awaited.firstKeyIndex() || at > awaited.lastKeyIndex())
                 .map(at -> call.at(at).slot())
                 .toArray();
     }
 
     @Override
-    public void changed() {
+    public void markNonKeyChange() {
         keyspace.countChange();
         execution.noteNonKeyChange();
     }
 
     @Override
     public void flush(int database) {
-        notifier.flush(database, this::exists);
+        notifier.flush(database, this::keyExists);
         flushCount.incrementAndGet();
         execution.noteNonKeyChange();
     }
 
     @Override
-    public void exchange(int one, int other) {
-        notifier.swap(one, other, this::exists);
+    public void swapDatabases(int one, int other) {
+        notifier.swapDatabases(one, other, this::keyExists);
         flushCount.incrementAndGet();
         execution.noteNonKeyChange();
     }
 
-    private boolean exists(int database, Slice key) {
+    private boolean keyExists(int database, Slice key) {
         access.begin(database, dispatcher.nowMs());
         return access.keys().encodingName(key) != null;
     }

@@ -11,13 +11,13 @@ import java.util.function.BooleanSupplier;
 public final class Evictions {
     private final ServingState state;
     private final Keyspace keyspace;
-    private final LatencyEvents latency;
-    private final ReentrantReadWriteLock evicting = new ReentrantReadWriteLock();
+    private final LatencyEvents latencyEvents;
+    private final ReentrantReadWriteLock evictionLock = new ReentrantReadWriteLock();
 
-    public Evictions(ServingState state, Keyspace keyspace, LatencyEvents latency) {
+    public Evictions(ServingState state, Keyspace keyspace, LatencyEvents latencyEvents) {
         this.state = state;
         this.keyspace = keyspace;
-        this.latency = latency;
+        this.latencyEvents = latencyEvents;
     }
 
     /// Evicts keys to free memory for a write. Evicts nothing if this node may not change data, because the write then
@@ -25,33 +25,33 @@ public final class Evictions {
     ///
     /// @return false if memory is still short
     boolean makeRoom(Access access) {
-        return makeRoom(() -> keyspace.evict(access));
+        return runEviction(() -> keyspace.evict(access));
     }
 
     /// Like [#makeRoom(Access)], but not for a write: called after the limit was lowered.
-    boolean trim(Access access) {
-        return makeRoom(() -> keyspace.evictExactly(access));
+    boolean evictToLimit(Access access) {
+        return runEviction(() -> keyspace.evictExactly(access));
     }
 
-    private boolean makeRoom(BooleanSupplier eviction) {
-        evicting.readLock().lock();
+    private boolean runEviction(BooleanSupplier eviction) {
+        evictionLock.readLock().lock();
         try {
             if (state.is(ServingState.REPLICA | ServingState.STANDS_STILL | ServingState.DISK_FULL)) {
                 return true;
             }
             long beganNs = System.nanoTime();
             boolean enough = eviction.getAsBoolean();
-            latency.recordIfSlow("eviction-cycle", System.nanoTime() - beganNs);
+            latencyEvents.recordIfSlow("eviction-cycle", System.nanoTime() - beganNs);
             return enough;
         } finally {
-            evicting.readLock().unlock();
+            evictionLock.readLock().unlock();
         }
     }
 
     /// Waits for all evictions in progress. Call this after setting a restriction, which prevents new evictions.
     @SuppressWarnings("LockNotBeforeTry") // only waits for the current holder
     public void awaitAll() {
-        evicting.writeLock().lock();
-        evicting.writeLock().unlock();
+        evictionLock.writeLock().lock();
+        evictionLock.writeLock().unlock();
     }
 }

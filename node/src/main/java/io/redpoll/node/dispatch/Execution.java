@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// transaction, a script and a client that was blocked.
 ///
 /// Whatever the command changed is in the journal when [#run] ends, even if the command fails. The exception is a
-/// failure with [very large keys][CommandJournaller#recordKeys]. Each thread that runs commands has one instance.
+/// failure with [very large keys][CommandJournaller#recordKeyContents]. Each thread that runs commands has one
+/// instance.
 final class Execution implements KeyChangeListener {
     /// A longer write moves to a worker thread, because its bytes are copied several times.
     private static final int WRITE_ON_LOOP_BYTES_MAX = 32 << 20;
@@ -39,7 +40,7 @@ final class Execution implements KeyChangeListener {
     private final ServingState state;
     private final Keyspace keyspace;
     private final Access access;
-    private final HeldSlots held;
+    private final HeldSlots heldSlots;
     private final CommandJournaller journaller;
     private final ChangeNotifier notifier;
     private final Notifications notifications;
@@ -48,7 +49,7 @@ final class Execution implements KeyChangeListener {
     private final KeyWaits waits;
     private final LongCommands longCommands;
     private final LoopCounters counters;
-    private final KeyPositions positions = new KeyPositions();
+    private final KeyPositions keyPositions = new KeyPositions();
     private @Nullable Call runningCall;
     private boolean hasRun;
     private boolean hasNonKeyChange;
@@ -60,7 +61,7 @@ final class Execution implements KeyChangeListener {
     private long groupCeilingBytes = Long.MAX_VALUE;
 
     /// The size of the data at that time.
-    private long groupBeganBytes;
+    private long usedBytesAtGroupStart;
 
     Execution(
             ServingState state,
@@ -69,14 +70,14 @@ final class Execution implements KeyChangeListener {
             KeyWaits waits,
             LongCommands longCommands,
             Access access,
-            HeldSlots held,
+            HeldSlots heldSlots,
             CommandJournaller journaller,
             ChangeNotifier notifier,
             LoopCounters counters) {
         this.state = state;
         this.keyspace = keyspace;
         this.access = access;
-        this.held = held;
+        this.heldSlots = heldSlots;
         this.journaller = journaller;
         this.notifier = notifier;
         this.notifications = notifications;
@@ -105,23 +106,23 @@ final class Execution implements KeyChangeListener {
     /// Runs a command's handler and journals what it changed.
     ///
     /// @param slot the slot of the command's keys; [Frame#NO_SLOT] if they are in several slots
-    /// @param start the address of the request as received in RESP; 0 if it was not received as RESP
-    /// @param length the size of the request in bytes
-    /// @throws CommandException the error for the caller, or [Route#LATER] from a command that runs others
+    /// @param requestAddress the address of the request as received in RESP; 0 if it was not received as RESP
+    /// @param requestBytes the size of the request in bytes
+    /// @throws CommandException the error for the caller, or [Route#RETRY_LATER] from a command that runs others
     /// @throws OffloadException if the command must start again on another thread
-    void run(Call call, int slot, long start, int length, long nowMs) {
-        run(call, call.command().handler, slot, start, length, nowMs);
+    void run(Call call, int slot, long requestAddress, int requestBytes, long nowMs) {
+        run(call, call.command().handler, slot, requestAddress, requestBytes, nowMs);
     }
 
     /// Begins a transaction or script. Its commands become one record, and share one limit for their memory.
     void beginGroup() {
         journaller.beginGroup();
         groupCeilingBytes = keyspace.commandCeilingBytes();
-        groupBeganBytes = keyspace.usedMemory();
+        usedBytesAtGroupStart = keyspace.usedMemory();
     }
 
     /// Like [#run(Call, int, long, int, long)], for a command of a transaction or script.
-    void runInGroup(Call call, int slot, long start, int length, long nowMs) {
+    void runInGroup(Call call, int slot, long requestAddress, int requestBytes, long nowMs) {
         try {
             journaller.requireRoom(call);
         } catch (CommandException tooLong) {
@@ -133,26 +134,27 @@ final class Execution implements KeyChangeListener {
                 && !call.isFromServer()) {
             throw CommandException.OUT_OF_MEMORY;
         }
-        if (call.command().mayAddData && keyspace.usedMemory() - groupBeganBytes > SMALL_GROUP_BYTES_MAX) {
+        if (call.command().mayAddData && keyspace.usedMemory() - usedBytesAtGroupStart > SMALL_GROUP_BYTES_MAX) {
             call.memory().requireRoomForData();
         } else if (call.command().mayAllocate && MemoryCeiling.PROCESS.isExhausted()) {
-            call.memory().require(0);
+            call.memory().requireRoom(0);
         }
-        run(call, slot, start, length, nowMs);
+        run(call, slot, requestAddress, requestBytes, nowMs);
     }
 
     /// Like [#run(Call, int, long, int, long)], with another handler: the one that retries a blocked command.
-    void run(Call call, Handler handler, int slot, long start, int length, long nowMs) {
+    void run(Call call, Handler handler, int slot, long requestAddress, int requestBytes, long nowMs) {
         try {
-            runAndJournal(call, handler, slot, start, length, nowMs);
+            runAndJournal(call, handler, slot, requestAddress, requestBytes, nowMs);
         } finally {
             call.clearRecord();
             call.memory().release();
-            notifier.endChanges();
+            notifier.reportChangedKeys();
         }
     }
 
-    private void runAndJournal(Call call, Handler handler, int slot, long start, int length, long nowMs) {
+    private void runAndJournal(
+            Call call, Handler handler, int slot, long requestAddress, int requestBytes, long nowMs) {
         if (runningCall != call) { // written only then: a dispatcher has few calls
             runningCall = call;
         }
@@ -163,10 +165,11 @@ final class Execution implements KeyChangeListener {
         } else {
             access.begin(session.db(), session.options().isImportSource() ? Access.BEFORE_ANY_EXPIRY : nowMs);
         }
-        access.setReportsChanges(notifier.isNeeded() || waits.isActive());
+        access.setReportsChanges(notifier.isAnyObserverActive() || waits.isActive());
         access.setReadCommand(command.isRead);
         removedNameBytes = 0;
-        access.setReadsRemoveExpiredKeys(command.hasKeys() && (state.restrictions() & Admission.STOPS_CHANGES) == 0);
+        access.setReadsRemoveExpiredKeys(
+                command.hasKeys() && (state.restrictions() & Admission.CHANGES_STOPPED_MASK) == 0);
         access.setMarksKeysUsed(!session.options().isNoTouch());
         invalidator.beginCommand();
         CommandException failure = null;
@@ -177,22 +180,22 @@ final class Execution implements KeyChangeListener {
         boolean isResultIgnored =
                 session.ignoresResults() && (command.isWrite || command.isRead || command.group() == Group.SCRIPTING);
         if (isResultIgnored) {
-            session.replyLimit().discardReply();
+            session.replyLimit().discardCurrentReply();
         }
         try {
             if (command.isWrite && access.keys().isSnapshotRunning() && command.mayMoveToWorker()) {
-                expectCopies(call);
+                expectSnapshotCopyWork(call);
             }
-            if (length > WRITE_ON_LOOP_BYTES_MAX
+            if (requestBytes > WRITE_ON_LOOP_BYTES_MAX
                     && command.isWrite
                     && command.mayMoveToWorker()
                     && !command.has(Flag.BLOCKING)) {
-                call.expectBytes(length);
+                call.expectBytes(requestBytes);
             }
             if (notifications.isOn()) {
-                expectEvents(call);
+                expectEventMatchingWork(call);
             }
-            ArgumentMemory.reserve(call, length);
+            ArgumentMemory.reserve(call, requestBytes);
             handler.run(call);
         } catch (OffloadException restart) {
             assert access.changes() == 0 : command + " has changed data and is to begin again";
@@ -206,14 +209,14 @@ final class Execution implements KeyChangeListener {
             }
         }
         hasRun = true; // even if the commands that it ran were refused
-        if (command.isAboutData()) {
-            session.dependencies().sawData(state.masterPeriod());
+        if (command.replyDependsOnData()) {
+            session.replyDependencies().noteDataRead(state.masterPeriod());
         }
         if (command.isRead) {
             counters.clearIfReset();
             counters.keyspaceHits += access.hits();
             counters.keyspaceMisses += access.misses();
-            if (session.remembersReads() && command.group() != Group.SCRIPTING) {
+            if (session.tracksReadKeys() && command.group() != Group.SCRIPTING) {
                 invalidator.remember(call, session);
             }
         }
@@ -221,10 +224,10 @@ final class Execution implements KeyChangeListener {
         if (command.isWrite && (access.changes() > 0 || hasNonKeyChange || mayHaveDamagedKeys)) {
             hasNonKeyChange = false;
             long position = failure == null || call.isRecordComplete()
-                    ? journaller.record(call, session.db(), slot, start, length)
-                    : recordKeys(call, failure, slot);
+                    ? journaller.recordCall(call, session.db(), slot, requestAddress, requestBytes)
+                    : recordKeysAfterFailure(call, failure, slot);
             if (position > 0) {
-                session.dependencies().writtenPosition(position);
+                session.replyDependencies().noteWrittenPosition(position);
             }
         }
         if (failure != null) {
@@ -238,45 +241,45 @@ final class Execution implements KeyChangeListener {
     }
 
     /// Announces the work of comparing the command's events with patterns.
-    private void expectEvents(Call call) {
+    private void expectEventMatchingWork(Call call) {
         boolean isBlocking = call.command().has(Flag.BLOCKING);
-        notifier.blocking(isBlocking);
+        notifier.setBlockingCommand(isBlocking);
         if (call.command().mayMoveToWorker() && !isBlocking) {
-            call.expect(notifications.matchingSteps(call));
+            call.expectWork(notifications.matchingSteps(call));
         }
     }
 
     /// Announces the work of copying the command's values. During a snapshot, the first change of a value copies it,
     /// which is slow if the value is large.
-    private void expectCopies(Call call) {
-        call.command().findKeys(call, positions);
+    private void expectSnapshotCopyWork(Call call) {
+        call.command().findKeys(call, keyPositions);
         long steps = 0;
-        for (int i = 0; i < positions.count(); i++) {
-            var key = call.at(positions.at(i));
+        for (int i = 0; i < keyPositions.count(); i++) {
+            var key = call.at(keyPositions.positionOf(i));
             if (isLocked(call.command(), key)) {
                 steps += access.keys().estimateSnapshotWork(key);
-                call.expect(steps);
+                call.expectWork(steps);
             }
         }
     }
 
     /// Whether a key of the command may be read. A blocked client is served without the locks of its other keys.
     private boolean isLocked(Command command, Slice key) {
-        return !command.has(Flag.BLOCKING) || held.holds(key.slot());
+        return !command.has(Flag.BLOCKING) || heldSlots.holds(key.slot());
     }
 
     /// Journals and reports the current state of the keys of a command that failed half-way.
-    private long recordKeys(Call call, CommandException failure, int slot) {
+    private long recordKeysAfterFailure(Call call, CommandException failure, int slot) {
         var command = call.command();
         int db = call.session().db();
-        command.findKeys(call, positions);
-        for (int i = 0; i < positions.count(); i++) {
-            var key = call.at(positions.at(i));
+        command.findKeys(call, keyPositions);
+        for (int i = 0; i < keyPositions.count(); i++) {
+            var key = call.at(keyPositions.positionOf(i));
             if (isLocked(command, key)) {
-                notifier.noteChanged(db, key);
+                notifier.recordChangedKey(db, key);
             }
         }
-        return journaller.recordKeys(call, failure, positions, key -> isLocked(command, key), db, slot);
+        return journaller.recordKeyContents(call, failure, keyPositions, key -> isLocked(command, key), db, slot);
     }
 
     /// Notes that the command in progress has changed something other than keys.
@@ -287,25 +290,25 @@ final class Execution implements KeyChangeListener {
     // Called by the store for each key that the command changes.
 
     @Override
-    public void removingMany() {
+    public void beforeSlowExpiryWork() {
         if (runningCall != null && access.changes() == 0) {
-            runningCall.expect(Long.MAX_VALUE);
+            runningCall.expectWork(Long.MAX_VALUE);
         }
     }
 
     /// An event loop does not wait. A worker thread does, until other clients get BUSY.
     @Override
-    public void awaitingLock(int slot) {
+    public void onAwaitingLock(int slot) {
         if (longCommands.isAnyOverdue() && keyspace.locks().isHeldForLong(slot)) {
             throw CommandException.BUSY;
         }
         if (runningCall != null) {
-            runningCall.expect(Long.MAX_VALUE);
+            runningCall.expectWork(Long.MAX_VALUE);
         }
     }
 
     @Override
-    public void copying(long bytes) {
+    public void beforeCopy(long bytes) {
         if (runningCall != null && access.changes() == 0) {
             runningCall.expectBytes(bytes);
             runningCall.memory().reserve(bytes);
@@ -313,24 +316,24 @@ final class Execution implements KeyChangeListener {
     }
 
     @Override
-    public void building(long bytes, long laterBytes) {
+    public void beforeResultGrows(long bytes, long laterBytes) {
         if (runningCall != null && access.changes() == 0) {
-            runningCall.memory().requireForResult(bytes, laterBytes);
+            runningCall.memory().requireRoomForResult(bytes, laterBytes);
         }
     }
 
     @Override
-    public void changed(int database, Slice key, Event event) {
+    public void onChanged(int database, Slice key, Event event) {
         notifier.onWrite(database, key, event);
     }
 
     @Override
-    public void changedSilently(int database, Slice key) {
+    public void onSilentChange(int database, Slice key) {
         notifier.onSilentWrite(database, key);
     }
 
     @Override
-    public void onEvent(int database, Slice key, Event event) {
+    public void onAdditionalEvent(int database, Slice key, Event event) {
         notifier.onEvent(database, key, event);
     }
 
@@ -340,21 +343,21 @@ final class Execution implements KeyChangeListener {
     }
 
     @Override
-    public boolean isRecordLarge() {
+    public boolean isJournalRecordLarge() {
         return Math.max(journaller.groupBytes(), removedNameBytes) > SMALL_GROUP_BYTES_MAX;
     }
 
     @Override
-    public void removed(int database, Slice key, Removal why) {
+    public void beforeRemoval(int database, Slice key, Removal why) {
         removedNameBytes += key.length();
         journaller.recordRemoval(database, key);
         notifier.beforeRemoval(database, key, why);
     }
 
     @Override
-    public void cached(int database, Slice key, int offset, Slice bytes) {
-        journaller.recordRange(database, key, offset, bytes);
-        notifier.noteChanged(database, key);
+    public void onResultCached(int database, Slice key, int offset, Slice bytes) {
+        journaller.recordSetRange(database, key, offset, bytes);
+        notifier.recordChangedKey(database, key);
     }
 
     @Override

@@ -29,30 +29,30 @@ import java.util.logging.Logger;
 /// sets the restriction and then calls [#awaitSweep()], just as it takes each slot lock to wait for commands.
 public final class Expirer implements KeyChangeListener, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Expirer.class.getName());
-    private static final long PERIOD_NS = 25_000_000;
+    private static final long SWEEP_PERIOD_NS = 25_000_000;
     /// The longest sleep if nothing is due.
     private static final long SLEEP_MS_MAX = 5_000;
     /// The pause between two sweeps: longer than the sleep of a thread that waits for a slot's lock.
-    private static final long PAUSE_NS = 200_000;
-    private static final long TRIM_PERIOD_NS = 1_000_000_000;
+    private static final long SWEEP_PAUSE_NS = 200_000;
+    private static final long EVICTION_RETRY_NS = 1_000_000_000;
 
     private final ServingState state;
     private final Keyspace keyspace;
     private final Clock clock;
-    private final MonotonicClock time;
+    private final MonotonicClock monotonicClock;
     private final Counters counters;
     private final Notifications notifications;
     private final Evictions evictions;
     private final ChangeNotifier notifier;
-    private final LatencyEvents latency;
+    private final LatencyEvents latencyEvents;
     private final CommandJournaller journaller;
-    private final ReentrantLock sweeping = new ReentrantLock();
+    private final ReentrantLock sweepLock = new ReentrantLock();
     private final Thread thread;
-    private long trimmedNs;
-    /// Whether too few keys could be evicted at [#trimmedNs].
+    private long lastEvictionAtNs;
+    /// Whether too few keys could be evicted at [#lastEvictionAtNs].
     private boolean isMemoryShort;
-    private volatile boolean active = true;
-    private volatile boolean closed;
+    private volatile boolean isActiveExpiryOn = true;
+    private volatile boolean isClosed;
 
     public Expirer(
             ServingState state,
@@ -60,23 +60,23 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
             Journal journal,
             Clock clock,
             Counters counters,
-            LatencyEvents latency,
+            LatencyEvents latencyEvents,
             KeyspaceObservers observers,
             Evictions evictions,
-            MonotonicClock time) {
+            MonotonicClock monotonicClock) {
         this.state = state;
         this.keyspace = keyspace;
         this.clock = clock;
-        this.time = time;
+        this.monotonicClock = monotonicClock;
         this.counters = counters;
         this.notifications = observers.notifications();
         this.evictions = evictions;
         this.notifier = observers.newNotifier();
-        this.latency = latency;
+        this.latencyEvents = latencyEvents;
         this.journaller = new CommandJournaller(journal);
         this.thread = Thread.ofPlatform().name("expirer").daemon().unstarted(this::run);
         state.onLift(lifted -> {
-            if ((lifted & Admission.STOPS_CHANGES) != 0) {
+            if ((lifted & Admission.CHANGES_STOPPED_MASK) != 0) {
                 wake();
             }
         });
@@ -84,8 +84,8 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
 
     /// Switches expiry in the background on or off (DEBUG SET-ACTIVE-EXPIRE). If it is off, expired keys are removed
     /// only when a command accesses them.
-    public void active(boolean is) {
-        active = is;
+    public void setActiveExpiry(boolean isOn) {
+        isActiveExpiryOn = isOn;
         wake();
     }
 
@@ -96,28 +96,28 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     /// Waits until the sweep in progress, if any, has ended.
     @SuppressWarnings("LockNotBeforeTry") // only waits for the current holder
     public void awaitSweep() {
-        sweeping.lock();
-        sweeping.unlock();
+        sweepLock.lock();
+        sweepLock.unlock();
     }
 
     private void run() {
         var access = keyspace.openAccess();
         access.setListener(this);
         try {
-            while (!closed) {
-                long sweptAtNs = time.nowNs();
+            while (!isClosed) {
+                long sweptAtNs = monotonicClock.nowNs();
                 if (isBehind()) {
-                    LockSupport.parkNanos(this, PERIOD_NS);
+                    LockSupport.parkNanos(this, SWEEP_PERIOD_NS);
                     continue;
                 }
                 if (sweep(access)) {
-                    LockSupport.parkNanos(this, PAUSE_NS);
+                    LockSupport.parkNanos(this, SWEEP_PAUSE_NS);
                     continue;
                 }
                 access.releaseCachedBlocks();
                 sleepUntilDue();
-                long earlyNs = sweptAtNs + PERIOD_NS - time.nowNs();
-                if (earlyNs > 0 && !closed) {
+                long earlyNs = sweptAtNs + SWEEP_PERIOD_NS - monotonicClock.nowNs();
+                if (earlyNs > 0 && !isClosed) {
                     LockSupport.parkNanos(this, earlyNs);
                 }
             }
@@ -134,10 +134,10 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     /// Sleeps until the next key expires, so that an idle node does not wake up needlessly.
     private void sleepUntilDue() {
         long leftMs = SLEEP_MS_MAX;
-        if (active && mayRemove()) {
+        if (isActiveExpiryOn && mayRemove()) {
             leftMs = Math.min(leftMs, keyspace.nextExpiryMs(this::wake) - clock.nowMs());
         }
-        if (leftMs > 0 && !closed) {
+        if (leftMs > 0 && !isClosed) {
             LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(leftMs));
         }
     }
@@ -149,45 +149,45 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
 
     /// Removes some expired keys. Returns whether there are more.
     boolean sweep(Access access) {
-        sweeping.lock();
+        sweepLock.lock();
         try {
-            if (active && mayRemove()) {
-                long beganNs = time.nowNs();
+            if (isActiveExpiryOn && mayRemove()) {
+                long beganNs = monotonicClock.nowNs();
                 keyspace.runExpireCycle(access, clock.nowMs(), this::mayRemove);
-                long tookNs = time.nowNs() - beganNs;
+                long tookNs = monotonicClock.nowNs() - beganNs;
                 counters.expiringNs.add(tookNs);
-                latency.recordIfSlow("expire-cycle", tookNs);
-                trim(access);
+                latencyEvents.recordIfSlow("expire-cycle", tookNs);
+                evictIfOverLimit(access);
                 notifier.invalidator().endBatch();
                 return keyspace.isExpiryBehind(access) || isBehind();
             }
             return false;
         } finally {
-            sweeping.unlock();
+            sweepLock.unlock();
         }
     }
 
     /// Whether keys may be removed. Also checked under each slot's lock, so that no key disappears after a pause has
     /// begun.
     private boolean mayRemove() {
-        return (state.restrictions() & Admission.STOPS_CHANGES) == 0;
+        return (state.restrictions() & Admission.CHANGES_STOPPED_MASK) == 0;
     }
 
     /// Evicts keys if memory is above its limit. If nothing can be evicted, the next attempt comes only after a while.
-    private void trim(Access access) {
-        long nowNs = time.nowNs();
-        if (!isMemoryShort || nowNs - trimmedNs >= TRIM_PERIOD_NS) {
+    private void evictIfOverLimit(Access access) {
+        long nowNs = monotonicClock.nowNs();
+        if (!isMemoryShort || nowNs - lastEvictionAtNs >= EVICTION_RETRY_NS) {
             access.begin(0, clock.nowMs());
-            isMemoryShort = !evictions.trim(access);
-            trimmedNs = nowNs;
+            isMemoryShort = !evictions.evictToLimit(access);
+            lastEvictionAtNs = nowNs;
         }
     }
 
     @Override
-    public void changed(int database, Slice key, Event event) {}
+    public void onChanged(int database, Slice key, Event event) {}
 
     @Override
-    public void onEvent(int database, Slice key, Event event) {}
+    public void onAdditionalEvent(int database, Slice key, Event event) {}
 
     @Override
     public boolean isBehind() {
@@ -195,7 +195,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     }
 
     @Override
-    public void removed(int database, Slice key, Removal why) {
+    public void beforeRemoval(int database, Slice key, Removal why) {
         journaller.recordRemoval(database, key);
         notifier.beforeRemoval(database, key, why);
     }
@@ -207,13 +207,13 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     }
 
     @Override
-    public void slotSwept() {
-        notifier.endChanges();
+    public void onSlotSwept() {
+        notifier.reportChangedKeys();
     }
 
     @Override
     public void close() {
-        closed = true;
+        isClosed = true;
         LockSupport.unpark(thread);
         try {
             thread.join();

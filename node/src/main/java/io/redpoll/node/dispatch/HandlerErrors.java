@@ -22,7 +22,7 @@ public final class HandlerErrors {
             case StoreException refusal -> CommandException.of(refusal);
             case ReplicaFullException full -> CommandException.error(String.valueOf(full.getMessage()));
             case BufferTooLongException _ -> CommandException.REPLY_TOO_LONG;
-            case TextTooLongException _ -> CommandException.TEXT_TOO_LONG;
+            case TextTooLongException _ -> CommandException.ARGUMENT_TOO_LONG;
             default -> {
                 LOG.log(Level.SEVERE, "Command " + command + " failed because of a bug in Redpoll", thrown);
                 yield CommandException.INTERNAL;

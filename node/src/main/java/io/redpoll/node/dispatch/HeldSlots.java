@@ -37,7 +37,7 @@ public final class HeldSlots {
     private int awaitedSlot;
 
     /// How long a thread without a time limit waits for a lock before it backs off and releases its other locks.
-    private long backOffAfterNs = SlotLocks.FIRST_LOCK_TIMEOUT_NS;
+    private long backOffTimeoutNs = SlotLocks.FIRST_LOCK_TIMEOUT_NS;
 
     private int busySlot = Frame.NO_SLOT;
     private int refusedSlot = Frame.NO_SLOT;
@@ -88,9 +88,9 @@ public final class HeldSlots {
     }
 
     /// The error for a command that needs the lock that could not be taken.
-    private CommandException refusal() {
-        var refusal = isAwaitingSlowCommand() ? longCommands.refusal() : Route.LOCK_IS_TAKEN;
-        refusedSlot = refusal == Route.LATER ? busySlot : Frame.NO_SLOT;
+    private CommandException lockFailureError() {
+        var refusal = isAwaitingSlowCommand() ? longCommands.lockConflictError() : Route.LOCK_IS_TAKEN;
+        refusedSlot = refusal == Route.RETRY_LATER ? busySlot : Frame.NO_SLOT;
         return refusal;
     }
 
@@ -100,7 +100,7 @@ public final class HeldSlots {
     /// @param holdsOthers whether this thread holds other locks, which it can release
     /// @return false if a slow command holds the lock, or if this thread must back off
     private boolean tryLock(int slot, boolean holdsOthers) {
-        while (locks.tryLock(slot) || await(slot, holdsOthers)) {
+        while (locks.tryLock(slot) || awaitLock(slot, holdsOthers)) {
             if (!isOnWorkerThread || holdsOthers || !longCommands.hasWaitingClients()) {
                 return true;
             }
@@ -113,7 +113,7 @@ public final class HeldSlots {
         return false;
     }
 
-    private boolean await(int slot, boolean holdsOthers) {
+    private boolean awaitLock(int slot, boolean holdsOthers) {
         long beganNs = System.nanoTime();
         do {
             if ((avoidsSlowCommands || (!waitsWithoutTimeout && !longCommands.isAnyOverdue()))
@@ -121,7 +121,7 @@ public final class HeldSlots {
                 busySlot = slot;
                 return false;
             }
-            boolean isTooLong = waitsWithoutTimeout && System.nanoTime() - beganNs > backOffAfterNs;
+            boolean isTooLong = waitsWithoutTimeout && System.nanoTime() - beganNs > backOffTimeoutNs;
             if (holdsOthers && (isTooLong || locks.hasOutOfOrderWaiters())) {
                 mustBackOff = true;
                 awaitedSlot = slot;
@@ -130,27 +130,27 @@ public final class HeldSlots {
             if (locks.tryLock(slot, SLOW_HOLDER_WAIT_NS / 4)) {
                 return true;
             }
-        } while (System.nanoTime() - beganNs <= waitNs());
+        } while (System.nanoTime() - beganNs <= lockTimeoutNs());
         busySlot = locks.isHeldForLong(slot) ? slot : Frame.NO_SLOT;
         return false;
     }
 
     /// How long to wait for a lock.
-    private long waitNs() {
+    private long lockTimeoutNs() {
         if (waitsWithoutTimeout) {
             return isOnWorkerThread && longCommands.isAnyOverdue() ? OVERDUE_HOLDER_WAIT_NS : Long.MAX_VALUE;
         }
-        return longCommands.any() ? SLOW_HOLDER_WAIT_NS : Long.MAX_VALUE;
+        return longCommands.isAnyRunning() ? SLOW_HOLDER_WAIT_NS : Long.MAX_VALUE;
     }
 
     /// Locks this slot, and releases all other locks.
     ///
     /// @throws CommandException if a slow command holds the lock
-    public void hold(int slot) {
+    public void lockOnly(int slot) {
         if (slot != singleSlot) {
             release();
             if (!tryLock(slot, false)) {
-                throw refusal();
+                throw lockFailureError();
             }
             singleSlot = slot;
         }
@@ -159,9 +159,9 @@ public final class HeldSlots {
     /// Locks all slots.
     ///
     /// @throws CommandException if a slow command holds one of the locks; this thread then holds none
-    public void holdAll() {
+    public void lockAll() {
         release();
-        backOffAfterNs = SlotLocks.FIRST_LOCK_TIMEOUT_NS;
+        backOffTimeoutNs = SlotLocks.FIRST_LOCK_TIMEOUT_NS;
         int slot = 0;
         while (slot < HashSlot.COUNT) {
             if (tryLock(slot, slot > 0)) {
@@ -170,7 +170,7 @@ public final class HeldSlots {
             }
             locks.unlockBelow(slot);
             if (!awaitAfterBackingOff()) {
-                throw refusal();
+                throw lockFailureError();
             }
             slot = 0;
         }
@@ -198,7 +198,7 @@ public final class HeldSlots {
             return false;
         }
         locks.unlock(awaitedSlot);
-        backOffAfterNs = SlotLocks.nextLockTimeoutNs(backOffAfterNs);
+        backOffTimeoutNs = SlotLocks.nextLockTimeoutNs(backOffTimeoutNs);
         return true;
     }
 
@@ -245,7 +245,7 @@ public final class HeldSlots {
     /// Adds a slot to the set, unless it is there already.
     public void add(int slot) {
         if (slotCount == slots.length) {
-            compact();
+            sortAndDeduplicate();
             if (slotCount > slots.length / 2) {
                 slots = Arrays.copyOf(slots, slots.length * 2);
             }
@@ -254,11 +254,11 @@ public final class HeldSlots {
     }
 
     /// The slot that was added first. At least one must have been added.
-    int firstAdded() {
+    int firstAddedSlot() {
         return slots[0];
     }
 
-    boolean isOneSlot() {
+    boolean hasSingleAddedSlot() {
         for (int i = 1; i < slotCount; i++) {
             if (slots[i] != slots[0]) {
                 return false;
@@ -272,7 +272,7 @@ public final class HeldSlots {
     /// @throws CommandException if a slow command holds one of the locks; this thread then holds none
     public void lockAdded() {
         if (!tryLockAdded()) {
-            throw refusal();
+            throw lockFailureError();
         }
     }
 
@@ -280,8 +280,8 @@ public final class HeldSlots {
     ///
     /// @return false if a slow command holds one of the locks; this thread then holds none
     boolean tryLockAdded() {
-        compact();
-        backOffAfterNs = SlotLocks.FIRST_LOCK_TIMEOUT_NS;
+        sortAndDeduplicate();
+        backOffTimeoutNs = SlotLocks.FIRST_LOCK_TIMEOUT_NS;
         while (lockedCount < slotCount) {
             if (tryLock(slots[lockedCount], lockedCount > 0)) {
                 lockedCount++;
@@ -363,7 +363,7 @@ public final class HeldSlots {
         return true;
     }
 
-    private void compact() {
+    private void sortAndDeduplicate() {
         Arrays.sort(slots, 0, slotCount);
         int kept = 0;
         for (int i = 0; i < slotCount; i++) {

@@ -20,7 +20,7 @@ public final class InternalClient implements AutoCloseable {
     private static final long RETRY_DELAY_MS = 5;
 
     /// How many requests are parsed at once. The dispatcher may stop after any of them, and the rest is parsed again.
-    private static final int BATCH = 64;
+    private static final int BATCH_REQUESTS_MAX = 64;
 
     /// A longer text is parsed one request at a time, because each parsed argument takes heap memory.
     private static final int BATCH_BYTES_MAX = 512 << 10;
@@ -43,7 +43,7 @@ public final class InternalClient implements AutoCloseable {
     private final Keyspace keyspace;
     private final Dispatcher dispatcher;
     private final Session session;
-    private final RespWriter text = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
+    private final RespWriter commandBuffer = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
     private final RespReader reader = new RespReader(LIMITS);
     private final Requests requests = new Requests();
 
@@ -51,38 +51,40 @@ public final class InternalClient implements AutoCloseable {
         this.pool = pool;
         this.dispatcher = dispatcher;
         this.keyspace = keyspace;
-        dispatcher.handoff().runWithoutLoop();
+        dispatcher.handoff().markWithoutLoop();
         session = Session.withoutClient(
                 Caller.INTERNAL, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
     }
 
     /// Makes its commands see expired keys, because they repeat those of another node, which decides when keys expire.
     public InternalClient withoutExpiry() {
-        session.options().importSource(true);
+        session.options().setImportSource(true);
         return this;
     }
 
     /// Makes its commands fail unless their slot has moved away. That is checked while the slot is locked.
     public InternalClient onlyForStaleKeys() {
-        session.options().limitToStaleKeys();
+        session.options().limitToMovedSlots();
         return this;
     }
 
     /// The buffer to which the caller writes commands, each as an array of bulk strings.
-    public RespWriter text() {
-        return text;
+    public RespWriter commandBuffer() {
+        return commandBuffer;
     }
 
-    /// An upper limit for the heap memory of the parsed commands, while those in [#text()] run or are held back.
+    /// An upper limit for the heap memory of the parsed commands, while those in [#commandBuffer()] run or are
+    /// held back.
     public long parsedBytesMax() {
-        return Requests.ARGUMENT_HEAP_BYTES * Math.min(text.size() / EMPTY_ARGUMENT_BYTES, CommandMemory.ARGUMENTS_MAX);
+        return Requests.ARGUMENT_HEAP_BYTES
+                * Math.min(commandBuffer.size() / EMPTY_ARGUMENT_BYTES, CommandMemory.ARGUMENTS_MAX);
     }
 
     /// Runs the commands written since the last call, and waits while they are held back. Replies are dropped.
     ///
     /// @param database the database in which the first command runs
     public void run(int database) throws InterruptedException {
-        ask(database);
+        runForReplies(database);
         session.reply().clear();
     }
 
@@ -90,22 +92,22 @@ public final class InternalClient implements AutoCloseable {
     ///
     /// @return the replies, valid until the next call
     /// @throws IllegalArgumentException if the text is not a sequence of whole commands, or a reply is too large
-    public RespWriter ask(int database) throws InterruptedException {
-        return askWhile(database, _ -> true);
+    public RespWriter runForReplies(int database) throws InterruptedException {
+        return runForRepliesWhile(database, _ -> true);
     }
 
-    /// Like [#ask(int)], but drops the remaining commands once the condition is false.
+    /// Like [#runForReplies(int)], but drops the remaining commands once the condition is false.
     ///
     /// @param mayContinue gets the replies so far, after each batch of commands; it may remove them
-    public RespWriter askWhile(int database, Predicate<RespWriter> mayContinue) throws InterruptedException {
-        session.db(database);
+    public RespWriter runForRepliesWhile(int database, Predicate<RespWriter> mayContinue) throws InterruptedException {
+        session.selectDb(database);
         session.reply().truncate(0);
-        long from = text.address();
-        long end = from + text.size();
+        long from = commandBuffer.address();
+        long end = from + commandBuffer.size();
         while (from < end) {
             requests.clear();
             reader.forgetIncompleteRequest();
-            reader.read(from, end, requests, end - from > BATCH_BYTES_MAX ? 1 : BATCH);
+            reader.read(from, end, requests, end - from > BATCH_BYTES_MAX ? 1 : BATCH_REQUESTS_MAX);
             if (requests.count() == 0) {
                 throw new IllegalArgumentException("a command is incomplete, malformed, or has too many arguments");
             }
@@ -126,7 +128,7 @@ public final class InternalClient implements AutoCloseable {
                 break;
             }
         }
-        text.clear();
+        commandBuffer.clear();
         requests.shrink();
         return session.reply();
     }
@@ -157,8 +159,8 @@ public final class InternalClient implements AutoCloseable {
         if (keyspace.size(database, slot) == 0) {
             return 0;
         }
-        int start = text.size();
-        text.bulk("UNLINK");
+        int start = commandBuffer.size();
+        commandBuffer.bulk("UNLINK");
         var count = new int[1];
         var access = dispatcher.access();
         keyspace.locks().lock(slot);
@@ -166,8 +168,8 @@ public final class InternalClient implements AutoCloseable {
             access.begin(database, Access.BEFORE_ANY_EXPIRY);
             access.setReadsRemoveExpiredKeys(false);
             access.keys().visitKeysInSlot(slot, UNLINK_KEYS_MAX, (key, type) -> {
-                if (text.size() - start < UNLINK_BYTES_MAX) {
-                    text.bulk(key);
+                if (commandBuffer.size() - start < UNLINK_BYTES_MAX) {
+                    commandBuffer.bulk(key);
                     count[0]++;
                 }
             });
@@ -175,25 +177,25 @@ public final class InternalClient implements AutoCloseable {
             keyspace.locks().unlock(slot);
         }
         if (count[0] == 0) {
-            text.truncate(start);
+            commandBuffer.truncate(start);
         } else {
-            text.insertArrayHeader(start, 1 + count[0]);
+            commandBuffer.insertArrayHeader(start, 1 + count[0]);
         }
         return count[0];
     }
 
     /// The journal position after this client's last change.
     public long writtenPosition() {
-        return session.dependencies().writtenPosition();
+        return session.replyDependencies().writtenPosition();
     }
 
     /// Forgets watched keys and an open transaction, and frees the buffers. Must be called exactly once.
     @Override
     public void close() {
         cancelWait();
-        dispatcher.closed(session);
+        dispatcher.onSessionClosed(session);
         pool.release(dispatcher);
-        text.release();
+        commandBuffer.release();
         session.reply().release();
     }
 }

@@ -10,12 +10,12 @@ import java.util.concurrent.Semaphore;
 /// Their dispatchers are reused, because the node never frees a dispatcher.
 public final class InternalClients {
     /// The dispatcher of each takes 230 KB of the heap at first, and up to about 600 KB in use.
-    private static final int OPEN_MAX = Math.clamp(Runtime.getRuntime().maxMemory() >> 22, 20, 128);
+    private static final int OPEN_CLIENTS_MAX = Math.clamp(Runtime.getRuntime().maxMemory() >> 22, 20, 128);
 
     private final Dispatchers dispatchers;
     private final Keyspace keyspace;
     private final Queue<Dispatcher> idleDispatchers = new ConcurrentLinkedQueue<>();
-    private final Semaphore permits = new Semaphore(OPEN_MAX);
+    private final Semaphore permits = new Semaphore(OPEN_CLIENTS_MAX);
 
     public InternalClients(Dispatchers dispatchers, Keyspace keyspace) {
         this.dispatchers = dispatchers;

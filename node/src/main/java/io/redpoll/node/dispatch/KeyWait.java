@@ -33,11 +33,11 @@ final class KeyWait implements Waiting {
 
     private static final long RETRY_MS_MAX = 60_000;
 
-    /// A client with more keys [defers][#defer] retries.
-    private static final int FEW_KEYS_MAX = 128;
+    /// A client with more keys [defers][#tryDeferRetry] retries.
+    private static final int UNDEFERRED_KEYS_MAX = 128;
 
     /// So does a client for which a change of all keys would parse more bytes.
-    private static final long PARSED_BYTES_MAX = 1 << 20;
+    private static final long UNDEFERRED_BYTES_MAX = 1 << 20;
 
     /// For this long after a claim, other threads wait for its release. Later they leave their work to its holder.
     private static final long CLAIM_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -50,47 +50,47 @@ final class KeyWait implements Waiting {
     private final Counters counters;
     private final Session session;
     private final Command command;
-    private final AwaitedKeys awaited;
+    private final AwaitedKeys awaitedKeys;
     private final int db;
     private final int protocol;
     private final int slot;
     private final int[] otherSlots;
-    private final List<KeyWaits.Entry> entries = new ArrayList<>(1);
+    private final List<KeyWaits.Entry> queueEntries = new ArrayList<>(1);
     private final int requestBytes;
     private @Nullable ByteBuf request;
     private volatile boolean isRedirectPending;
 
     // Guarded by this object's monitor.
     private long heapBytes;
-    private @Nullable Thread claimant;
+    private @Nullable Thread claimingThread;
     private long claimedAtNs;
-    private @Nullable Runnable pendingEnd;
+    private @Nullable Runnable pendingEndTask;
     private @Nullable Set<KeyWaits.Queue> pendingRetries;
 
     /// The keys that are still to be retried; null unless retries are deferred. Changed under this object's
     /// monitor.
-    private volatile @Nullable SequencedSet<KeyWaits.Queue> deferred;
+    private volatile @Nullable SequencedSet<KeyWaits.Queue> deferredQueues;
 
     /// Used only by the session's event loop.
-    private @Nullable Future<?> timeout;
+    private @Nullable Future<?> timeoutTask;
 
     /// Used only by the session's event loop.
-    private @Nullable Future<?> nextRetry;
+    private @Nullable Future<?> nextRetryTask;
 
     /// @param otherSlots the slots of keys that the command needs but does not wait for
-    KeyWait(KeyWaits waits, ClientLoop loop, Counters counters, Call call, AwaitedKeys awaited, int[] otherSlots) {
-        this.heapBytes = KeyWaits.heapBytes(call, awaited);
-        call.memory().reserve(call.command().isWrite ? 0 : call.bytesFrom(0)); // a write has done that already
+    KeyWait(KeyWaits waits, ClientLoop loop, Counters counters, Call call, AwaitedKeys awaitedKeys, int[] otherSlots) {
+        this.heapBytes = KeyWaits.estimateHeapBytes(call, awaitedKeys);
+        call.memory().reserve(call.command().isWrite ? 0 : call.argumentBytesFrom(0)); // a write has done that already
         this.session = call.session().delegation().client();
-        session.hold(heapBytes); // before anything changes, because both may throw
+        session.chargeHeap(heapBytes); // before anything changes, because both may throw
         this.waits = waits;
         this.loop = loop;
         this.counters = counters;
         this.command = call.command();
-        this.awaited = awaited;
+        this.awaitedKeys = awaitedKeys;
         this.db = call.session().db();
         this.protocol = call.reply().protocol();
-        this.slot = call.at(awaited.firstKey()).slot();
+        this.slot = call.at(awaitedKeys.firstKeyIndex()).slot();
         this.otherSlots = otherSlots;
         var copy = copy(call);
         this.requestBytes = copy.capacity();
@@ -108,54 +108,54 @@ final class KeyWait implements Waiting {
 
     /// Begins to wait. Called on the session's event loop, with the locks of the keys held.
     void begin(Call call) {
-        session.await(this);
-        waits.join(this, call);
+        session.beginWait(this);
+        waits.joinQueues(this, call);
         startTimers();
     }
 
     /// Like [#begin(Call)], on a worker thread. The event loop learns of the wait before any thread can end it.
     synchronized void beginOnWorker(Call call, CommandOrigin origin) {
         session.connection().execute(() -> {
-            if (origin.continueWith(this)) {
+            if (origin.blockClientOn(this)) {
                 startTimers();
             } else {
                 cancel();
             }
         });
-        waits.join(this, call);
+        waits.joinQueues(this, call);
     }
 
     private void startTimers() {
-        if (awaited.timeoutMs() > 0) {
-            timeout = session.connection().schedule(() -> unblock(null), awaited.timeoutMs());
+        if (awaitedKeys.timeoutMs() > 0) {
+            timeoutTask = session.connection().schedule(() -> unblock(null), awaitedKeys.timeoutMs());
         }
         scheduleRetry();
     }
 
     private void scheduleRetry() {
-        var delayMs = awaited.nextRetryMs();
+        var delayMs = awaitedKeys.nextRetryMs();
         if (delayMs != null) {
-            nextRetry = session.connection()
-                    .schedule(this::retryUnchanged, Math.clamp(delayMs.getAsLong(), RETRY_MS_MIN, RETRY_MS_MAX));
+            nextRetryTask = session.connection()
+                    .schedule(this::retryUnchangedKeys, Math.clamp(delayMs.getAsLong(), RETRY_MS_MIN, RETRY_MS_MAX));
         }
     }
 
     /// Retries the command on each of its keys, although none has changed, and schedules the next retry until the
     /// wait is over. All clients of a key are served together, so another client's retry may have made this one
     /// unnecessary.
-    private void retryUnchanged() {
-        retryNext(waits.queues(this).iterator());
+    private void retryUnchangedKeys() {
+        retryNextKey(waits.queuesOfWait(this).iterator());
     }
 
     /// Each key has a turn of the event loop, so that it serves other clients between thousands of them.
-    private void retryNext(Iterator<KeyWaits.Queue> queues) {
-        var delayMs = awaited.nextRetryMs();
+    private void retryNextKey(Iterator<KeyWaits.Queue> queues) {
+        var delayMs = awaitedKeys.nextRetryMs();
         if (delayMs == null || isOver()) {
             return;
         }
         if (queues.hasNext() && delayMs.getAsLong() <= 0) {
-            loop.retry(queues.next(), null);
-            var _ = session.connection().schedule(() -> retryNext(queues), 0);
+            loop.retryBlockedClients(queues.next(), null);
+            var _ = session.connection().schedule(() -> retryNextKey(queues), 0);
         } else {
             scheduleRetry();
         }
@@ -168,21 +168,22 @@ final class KeyWait implements Waiting {
     /// Called after a retry that has not ended the wait. A retry takes time for all keys of the command, so the
     /// time for a change of all of them is quadratic. With many keys, further retries therefore take one turn of
     /// the client's event loop each, until none is left.
-    synchronized void foundNothing() {
-        long otherKeys = (long) awaited.lastKey() - awaited.firstKey();
-        if (deferred == null && (otherKeys >= FEW_KEYS_MAX || otherKeys * requestBytes > PARSED_BYTES_MAX)) {
-            deferred = new LinkedHashSet<>();
+    synchronized void onRetryFoundNothing() {
+        long otherKeys = (long) awaitedKeys.lastKeyIndex() - awaitedKeys.firstKeyIndex();
+        if (deferredQueues == null
+                && (otherKeys >= UNDEFERRED_KEYS_MAX || otherKeys * requestBytes > UNDEFERRED_BYTES_MAX)) {
+            deferredQueues = new LinkedHashSet<>();
             var _ = session.connection().schedule(this::retryDeferred, 0);
         }
     }
 
-    /// Queues a retry for a key; false if the caller must retry now. See [#foundNothing()].
-    boolean defer(KeyWaits.Queue queue) {
-        if (deferred == null) {
+    /// Queues a retry for a key; false if the caller must retry now. See [#onRetryFoundNothing()].
+    boolean tryDeferRetry(KeyWaits.Queue queue) {
+        if (deferredQueues == null) {
             return false;
         }
         synchronized (this) {
-            var queues = deferred;
+            var queues = deferredQueues;
             if (queues != null) {
                 queues.add(queue);
             }
@@ -194,14 +195,14 @@ final class KeyWait implements Waiting {
         var queue = pollDeferred();
         if (queue != null) {
             var _ = session.connection().schedule(this::retryDeferred, 0);
-            loop.retry(queue, this);
+            loop.retryBlockedClients(queue, this);
         }
     }
 
     private synchronized KeyWaits.@Nullable Queue pollDeferred() {
-        var queues = deferred;
+        var queues = deferredQueues;
         if (queues == null || queues.isEmpty()) {
-            deferred = null;
+            deferredQueues = null;
             return null;
         }
         return queues.removeFirst();
@@ -215,8 +216,8 @@ final class KeyWait implements Waiting {
         return command;
     }
 
-    AwaitedKeys awaited() {
-        return awaited;
+    AwaitedKeys awaitedKeys() {
+        return awaitedKeys;
     }
 
     int db() {
@@ -232,16 +233,16 @@ final class KeyWait implements Waiting {
     }
 
     /// Guarded by the monitor of [KeyWaits].
-    List<KeyWaits.Entry> entries() {
-        return entries;
+    List<KeyWaits.Entry> queueEntries() {
+        return queueEntries;
     }
 
-    /// Reserves the client for the current thread, until [#release(ByteBuf)].
+    /// Reserves the client for the current thread, until [#releaseClaim(ByteBuf)].
     ///
     /// @return the request as RESP; null if the wait is over, or if another thread is slow to serve the client. In
     ///     that case, the queue is retried afterwards
     synchronized @Nullable ByteBuf claim(KeyWaits.Queue queue) {
-        if (!awaitRelease()) {
+        if (!awaitClaimRelease()) {
             if (pendingRetries == null) {
                 pendingRetries = new LinkedHashSet<>();
             }
@@ -251,7 +252,7 @@ final class KeyWait implements Waiting {
         if (request == null) {
             return null;
         }
-        claimant = Thread.currentThread();
+        claimingThread = Thread.currentThread();
         claimedAtNs = System.nanoTime();
         return request.retain();
     }
@@ -260,12 +261,12 @@ final class KeyWait implements Waiting {
     ///
     /// @param claimed the result of [#claim]
     /// @return whether the wait is over
-    synchronized boolean release(ByteBuf claimed) {
+    synchronized boolean releaseClaim(ByteBuf claimed) {
         claimed.release();
-        claimant = null;
+        claimingThread = null;
         notifyAll();
-        if (pendingEnd != null) {
-            pendingEnd.run();
+        if (pendingEndTask != null) {
+            pendingEndTask.run();
         }
         if (pendingRetries != null) {
             pendingRetries.forEach(waits::retry);
@@ -275,9 +276,9 @@ final class KeyWait implements Waiting {
     }
 
     /// Returns false if another thread still serves the client.
-    private synchronized boolean awaitRelease() {
+    private synchronized boolean awaitClaimRelease() {
         try {
-            while (request != null && claimant != null && !claimant.equals(Thread.currentThread())) {
+            while (request != null && claimingThread != null && !claimingThread.equals(Thread.currentThread())) {
                 long leftNs = claimedAtNs + CLAIM_WAIT_NS - System.nanoTime();
                 if (leftNs <= 0) {
                     return false;
@@ -293,18 +294,18 @@ final class KeyWait implements Waiting {
 
     /// Tries again to serve the clients of a queue. Called on the event loop of this client.
     void retry(KeyWaits.Queue queue) {
-        loop.retry(queue, null);
+        loop.retryBlockedClients(queue, null);
     }
 
     /// In cluster mode: ends the wait if its keys are served elsewhere. While the owner is unknown, the wait continues.
-    void redirect(ServingState state) {
+    void redirectIfSlotMoved(ServingState state) {
         if (isRedirectPending) {
             return;
         }
         isRedirectPending = true;
         session.connection().execute(() -> {
             isRedirectPending = false;
-            var redirect = session.waiting() == this ? Route.checkWaiting(slot, command, session, state) : null;
+            var redirect = session.waiting() == this ? Route.checkBlockedClient(slot, command, session, state) : null;
             if (redirect != null && !Route.isHeldBack(redirect)) {
                 unblock(redirect);
             }
@@ -315,9 +316,9 @@ final class KeyWait implements Waiting {
     ///
     /// @param position the journal position after the retry's changes; 0 if there were none
     /// @param masterPeriod the number of this node's period as master in which the retry ran
-    synchronized void served(@Nullable ByteBuf reply, long position, long masterPeriod) {
+    synchronized void completeWithReply(@Nullable ByteBuf reply, long position, long masterPeriod) {
         if (request != null) { // the client may have left meanwhile
-            finish();
+            leaveQueues();
         }
         long replyBytes = reply == null ? 0 : reply.capacity();
         waits.undeliveredBytes.addAndGet(replyBytes);
@@ -330,11 +331,11 @@ final class KeyWait implements Waiting {
                 return;
             }
             if (position > 0) {
-                session.dependencies().writtenPosition(position);
+                session.replyDependencies().noteWrittenPosition(position);
             }
             if (reply != null) {
-                session.dependencies().sawData(masterPeriod);
-                if (session.isWaitMuted()) {
+                session.replyDependencies().noteDataRead(masterPeriod);
+                if (session.isWaitingReplyMuted()) {
                     reply.release();
                 } else {
                     session.reply().append(reply);
@@ -345,7 +346,7 @@ final class KeyWait implements Waiting {
     }
 
     @Override
-    public long bytes() {
+    public long retainedBytes() {
         return requestBytes;
     }
 
@@ -353,42 +354,44 @@ final class KeyWait implements Waiting {
     ///
     /// @param masterPeriod the number of this node's period as master in which the data was read
     void fail(CommandException error, long masterPeriod) {
-        end(error, () -> session.dependencies().sawData(masterPeriod));
+        endWithErrorOrNil(error, () -> session.replyDependencies().noteDataRead(masterPeriod));
     }
 
     @Override
     public boolean unblock(@Nullable CommandException error) {
-        return end(error, () -> {});
+        return endWithErrorOrNil(error, () -> {});
     }
 
     /// Returns false also if another thread is slow to serve the client. If that finds nothing, the wait ends then.
-    private synchronized boolean end(@Nullable CommandException error, Runnable beforeReply) {
-        if (!awaitRelease()) {
-            if (pendingEnd == null) {
-                pendingEnd = () -> end(error, beforeReply);
+    private synchronized boolean endWithErrorOrNil(@Nullable CommandException error, Runnable beforeReply) {
+        if (!awaitClaimRelease()) {
+            if (pendingEndTask == null) {
+                pendingEndTask = () -> endWithErrorOrNil(error, beforeReply);
             }
             return false;
         }
         if (request == null) {
             return false;
         }
-        finish();
+        leaveQueues();
         if (error != null) {
             counters.error(error.code());
         }
-        var text = error == null ? null : Arrays.copyOf(error.wire(), Math.min(error.wire().length, ERROR_BYTES_MAX));
+        var text = error == null
+                ? null
+                : Arrays.copyOf(error.wireBytes(), Math.min(error.wireBytes().length, ERROR_BYTES_MAX));
         session.connection().execute(() -> {
             if (session.waiting() == this) {
                 beforeReply.run();
-                reply(text);
+                replyErrorOrNil(text);
                 resumeSession();
             }
         });
         return true;
     }
 
-    private void reply(byte @Nullable [] error) {
-        if (session.isWaitMuted()) {
+    private void replyErrorOrNil(byte @Nullable [] error) {
+        if (session.isWaitingReplyMuted()) {
             return;
         }
         if (error != null) {
@@ -399,48 +402,49 @@ final class KeyWait implements Waiting {
     }
 
     private void resumeSession() {
-        loop.unblocked(command);
+        loop.onUnblocked(command);
         releaseHeap();
-        cancelTimeout();
+        cancelTimers();
         session.wake();
     }
 
     @Override
-    public boolean needsOpenInput() {
+    public boolean endsOnHalfClose() {
         return true;
     }
 
     @Override
     public synchronized void cancel() {
         if (request != null) {
-            finish();
+            leaveQueues();
         }
         releaseHeap();
-        cancelTimeout();
+        cancelTimers();
     }
 
-    private void finish() {
+    private void leaveQueues() {
         var bytes = request;
         request = null;
-        deferred = null;
+        deferredQueues = null;
         if (bytes != null) {
             bytes.release();
         }
-        waits.leave(this);
+        waits.leaveQueues(this);
     }
 
-    /// Not part of [#finish()]: the task that ends the wait keeps it in the heap, and the event loop may be busy.
+    /// Not part of [#leaveQueues()]: the task that ends the wait keeps it in the heap, and the event loop may be
+    /// busy.
     private synchronized void releaseHeap() {
-        session.hold(-heapBytes);
+        session.chargeHeap(-heapBytes);
         heapBytes = 0;
     }
 
-    private void cancelTimeout() {
-        var pending = timeout;
+    private void cancelTimers() {
+        var pending = timeoutTask;
         if (pending != null) {
             pending.cancel(false);
         }
-        var retry = nextRetry;
+        var retry = nextRetryTask;
         if (retry != null) {
             retry.cancel(false);
         }

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Shared by all event loops, guarded by its own monitor. A client that found nothing joins the queues under the locks
 /// of the keys' slots. So a command that changes a key under its slot's lock, and then asks [#isActive()] and
-/// [#inSlot(int)], misses no waiting client. Each of these checks is a single memory read. That is the only cost if no
-/// client waits; otherwise, only commands on the slots with waiting clients are slower.
+/// [#hasWaitsInSlot(int)], misses no waiting client. Each of these checks is a single memory read. That is the only
+/// cost if no client waits; otherwise, only commands on the slots with waiting clients are slower.
 ///
 /// It observes the threads that cannot serve clients themselves. A dispatcher reports to its [ReadyKeys] instead.
 public final class KeyWaits implements KeyspaceObserver {
@@ -45,13 +45,13 @@ public final class KeyWaits implements KeyspaceObserver {
         /// then.
         volatile byte[] key;
 
-        /// Whether the clients are to be [served by a worker][Offloader#serve].
-        volatile boolean isSlow;
+        /// Whether the clients are to be [served by a worker][Offloader#serveBlockedClients].
+        volatile boolean needsWorker;
 
         private final int slot;
         private @Nullable Entry first;
         private @Nullable Entry last;
-        private int failingOnDeletion;
+        private int failingOnDeletionCount;
         private volatile boolean isPostponed;
 
         private Queue(int db, byte[] key, int slot) {
@@ -80,7 +80,7 @@ public final class KeyWaits implements KeyspaceObserver {
         final SequencedSet<Queue> queues = new LinkedHashSet<>();
 
         /// Whether a task without a delay was started for them.
-        boolean isDue;
+        boolean hasImmediateTask;
     }
 
     private final ServingState state;
@@ -95,9 +95,9 @@ public final class KeyWaits implements KeyspaceObserver {
     /// The queues that are to be retried, by their first client.
     private final Map<KeyWait, Retries> retriesOfWait = new HashMap<>();
 
-    private final Runnable retryPostponed = this::retryPostponed;
-    private final AtomicIntegerArray entriesOfSlot = new AtomicIntegerArray(HashSlot.COUNT);
-    private volatile boolean any;
+    private final Runnable retryPostponedTask = this::retryPostponed;
+    private final AtomicIntegerArray entryCountBySlot = new AtomicIntegerArray(HashSlot.COUNT);
+    private volatile boolean hasWaits;
 
     public KeyWaits(ServingState state) {
         this.state = state;
@@ -106,11 +106,11 @@ public final class KeyWaits implements KeyspaceObserver {
     /// Estimates the heap memory that a wait will need.
     ///
     /// @throws CommandException if a key is too long to be waited for
-    static long heapBytes(Call call, AwaitedKeys awaited) {
+    static long estimateHeapBytes(Call call, AwaitedKeys awaited) {
         long bytes = 0;
-        for (int i = awaited.firstKey(); i <= awaited.lastKey(); i++) {
+        for (int i = awaited.firstKeyIndex(); i <= awaited.lastKeyIndex(); i++) {
             if (call.at(i).length() > Slice.TEXT_BYTES_MAX) {
-                throw CommandException.TEXT_TOO_LONG;
+                throw CommandException.ARGUMENT_TOO_LONG;
             }
             bytes += KEY_HEAP_BYTES + call.at(i).length();
         }
@@ -119,18 +119,18 @@ public final class KeyWaits implements KeyspaceObserver {
 
     @Override
     public boolean isActive() {
-        return any;
+        return hasWaits;
     }
 
     /// Whether any client waits for a key of the slot.
-    boolean inSlot(int slot) {
-        return entriesOfSlot.getPlain(slot) != 0;
+    boolean hasWaitsInSlot(int slot) {
+        return entryCountBySlot.getPlain(slot) != 0;
     }
 
     /// Adds the client to the end of the queue of each of its keys.
-    synchronized void join(KeyWait wait, Call call) {
-        var awaited = wait.awaited();
-        for (int i = awaited.firstKey(); i <= awaited.lastKey(); i++) {
+    synchronized void joinQueues(KeyWait wait, Call call) {
+        var awaited = wait.awaitedKeys();
+        for (int i = awaited.firstKeyIndex(); i <= awaited.lastKeyIndex(); i++) {
             var key = call.at(i);
             var queue = queueOfKey.computeIfAbsent(
                     NamedKey.of(wait.db(), key), named -> new Queue(named.db, named.name, key.slot()));
@@ -146,29 +146,29 @@ public final class KeyWaits implements KeyspaceObserver {
                 last.next = entry;
             }
             queue.last = entry;
-            queue.failingOnDeletion += awaited.failsWithoutKey() ? 1 : 0;
-            entriesOfSlot.getAndIncrement(key.slot());
-            wait.entries().add(entry);
+            queue.failingOnDeletionCount += awaited.failsWithoutKey() ? 1 : 0;
+            entryCountBySlot.getAndIncrement(key.slot());
+            wait.queueEntries().add(entry);
         }
         waits.add(wait);
-        any = true;
+        hasWaits = true;
     }
 
     /// Removes the client from all queues. The next clients inherit its pending retries.
-    synchronized void leave(KeyWait wait) {
-        for (var entry : wait.entries()) {
-            leave(entry);
+    synchronized void leaveQueues(KeyWait wait) {
+        for (var entry : wait.queueEntries()) {
+            unlinkEntry(entry);
         }
-        wait.entries().clear();
+        wait.queueEntries().clear();
         waits.remove(wait);
-        any = !waits.isEmpty();
+        hasWaits = !waits.isEmpty();
         var retries = retriesOfWait.isEmpty() ? null : retriesOfWait.remove(wait);
         if (retries != null) {
             retries.queues.forEach(this::retry);
         }
     }
 
-    private void leave(Entry entry) {
+    private void unlinkEntry(Entry entry) {
         var queue = entry.queue;
         var before = entry.previous;
         var following = entry.next;
@@ -184,8 +184,8 @@ public final class KeyWaits implements KeyspaceObserver {
         }
         entry.isRemoved = true;
         entry.next = null;
-        queue.failingOnDeletion -= entry.wait.awaited().failsWithoutKey() ? 1 : 0;
-        entriesOfSlot.getAndDecrement(queue.slot);
+        queue.failingOnDeletionCount -= entry.wait.awaitedKeys().failsWithoutKey() ? 1 : 0;
+        entryCountBySlot.getAndDecrement(queue.slot);
         if (queue.first == null) {
             queueOfKey.remove(new NamedKey(queue.db, queue.key));
             queue.key = NO_KEY;
@@ -193,28 +193,28 @@ public final class KeyWaits implements KeyspaceObserver {
     }
 
     /// The queue of a key; null if no client waits for it.
-    synchronized @Nullable Queue queue(int db, Slice key) {
+    synchronized @Nullable Queue findQueue(int db, Slice key) {
         return key.length() > Slice.TEXT_BYTES_MAX ? null : queueOfKey.get(NamedKey.of(db, key));
     }
 
     /// The queues of all keys of a database; −1 for all databases.
-    synchronized List<Queue> queues(int db) {
+    synchronized List<Queue> queuesOfDb(int db) {
         return queueOfKey.values().stream()
                 .filter(queue -> db < 0 || queue.db == db)
                 .toList();
     }
 
     /// The queues in which a client waits.
-    synchronized List<Queue> queues(KeyWait wait) {
-        return wait.entries().stream().map(entry -> entry.queue).toList();
+    synchronized List<Queue> queuesOfWait(KeyWait wait) {
+        return wait.queueEntries().stream().map(entry -> entry.queue).toList();
     }
 
-    synchronized @Nullable Entry first(Queue queue) {
+    synchronized @Nullable Entry firstEntry(Queue queue) {
         return queue.first;
     }
 
     /// The next entry whose client still waits.
-    synchronized @Nullable Entry after(Entry entry) {
+    synchronized @Nullable Entry nextEntry(Entry entry) {
         var before = entry;
         while (before != null && before.isRemoved) {
             before = before.previous;
@@ -224,7 +224,7 @@ public final class KeyWaits implements KeyspaceObserver {
 
     /// Whether a client in the queue gets an error if the key is deleted.
     synchronized boolean failsOnDeletion(Queue queue) {
-        return queue.failingOnDeletion > 0;
+        return queue.failingOnDeletionCount > 0;
     }
 
     @Override
@@ -256,8 +256,8 @@ public final class KeyWaits implements KeyspaceObserver {
     /// Schedules an attempt to serve the clients of a key, on the event loop of the first client. Used if the thread
     /// that changed the key cannot serve them itself.
     private void retry(int db, Slice key) {
-        if (any && inSlot(key.slot())) {
-            var queue = queue(db, key);
+        if (hasWaits && hasWaitsInSlot(key.slot())) {
+            var queue = findQueue(db, key);
             if (queue != null) {
                 retry(queue);
             }
@@ -265,7 +265,7 @@ public final class KeyWaits implements KeyspaceObserver {
     }
 
     void retryAll(int db) {
-        queues(db).forEach(queue -> retry(queue));
+        queuesOfDb(db).forEach(queue -> retry(queue));
     }
 
     /// Like [#retry(int, Slice)].
@@ -293,8 +293,8 @@ public final class KeyWaits implements KeyspaceObserver {
             return null;
         }
         var retries = retriesOfWait.computeIfAbsent(entry.wait, _ -> new Retries());
-        boolean needsTask = isDelayed ? retries.queues.isEmpty() : !retries.isDue;
-        retries.isDue |= !isDelayed;
+        boolean needsTask = isDelayed ? retries.queues.isEmpty() : !retries.hasImmediateTask;
+        retries.hasImmediateTask |= !isDelayed;
         retries.queues.add(queue);
         return needsTask ? entry.wait : null;
     }
@@ -324,11 +324,11 @@ public final class KeyWaits implements KeyspaceObserver {
     /// no queue whose clients have left.
     Runnable postpone(Queue queue) {
         queue.isPostponed = true;
-        return retryPostponed;
+        return retryPostponedTask;
     }
 
     private void retryPostponed() {
-        for (var queue : queues(-1)) {
+        for (var queue : queuesOfDb(-1)) {
             if (queue.isPostponed) {
                 queue.isPostponed = false;
                 retry(queue);
@@ -347,18 +347,18 @@ public final class KeyWaits implements KeyspaceObserver {
     /// are redirected instead, as soon as the map names the new master: [#redirectAll()].
     public void failAll() {
         if (!state.isClusterEnabled()) {
-            all().forEach(wait -> wait.unblock(CommandException.UNBLOCKED));
+            allWaits().forEach(wait -> wait.unblock(CommandException.UNBLOCKED_BY_ROLE_CHANGE));
         }
     }
 
     /// Called when the slot map has changed: redirects clients that are blocked on keys of other nodes' slots.
     public void redirectAll() {
         if (state.isClusterEnabled()) {
-            all().forEach(wait -> wait.redirect(state));
+            allWaits().forEach(wait -> wait.redirectIfSlotMoved(state));
         }
     }
 
-    synchronized List<KeyWait> all() {
+    synchronized List<KeyWait> allWaits() {
         return new ArrayList<>(waits);
     }
 
@@ -370,12 +370,12 @@ public final class KeyWaits implements KeyspaceObserver {
     /// Number of keys with blocked clients that get an error if the key is deleted.
     public synchronized long keyCountFailingOnDeletion() {
         return queueOfKey.values().stream()
-                .filter(queue -> queue.failingOnDeletion > 0)
+                .filter(queue -> queue.failingOnDeletionCount > 0)
                 .count();
     }
 
     /// Number of waits with a timeout.
     public synchronized long waitCountWithTimeout() {
-        return waits.stream().filter(wait -> wait.awaited().timeoutMs() > 0).count();
+        return waits.stream().filter(wait -> wait.awaitedKeys().timeoutMs() > 0).count();
     }
 }

@@ -22,8 +22,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /// client's deletion, and delete the copy on the other node. Safe for any thread.
 public final class KeysInTransit {
     private final Set<NamedKey> keys = ConcurrentHashMap.newKeySet();
-    private final Set<NamedKey> inDoubt = ConcurrentHashMap.newKeySet();
-    private final Set<NamedKey> frozen = ConcurrentHashMap.newKeySet();
+    private final Set<NamedKey> keysInDoubt = ConcurrentHashMap.newKeySet();
+    private final Set<NamedKey> frozenKeys = ConcurrentHashMap.newKeySet();
 
     /// Adds a key, before its value is read.
     ///
@@ -36,39 +36,39 @@ public final class KeysInTransit {
     /// Removes a key when MIGRATE has finished with it: the other node owns it, or its copy there is deleted.
     public void remove(int database, byte[] name) {
         var key = new NamedKey(database, name);
-        inDoubt.remove(key);
+        keysInDoubt.remove(key);
         keys.remove(key);
     }
 
     /// Marks a key that was added as in doubt, until it is removed.
-    public void doubt(int database, byte[] name) {
-        inDoubt.add(new NamedKey(database, name));
+    public void markInDoubt(int database, byte[] name) {
+        keysInDoubt.add(new NamedKey(database, name));
     }
 
-    /// Holds back clients' writes to a key, until [#thaw(int, byte[])].
+    /// Holds back clients' writes to a key, until [#unfreeze(int, byte[])].
     public void freeze(int database, byte[] name) {
-        frozen.add(new NamedKey(database, name));
+        frozenKeys.add(new NamedKey(database, name));
     }
 
-    public void thaw(int database, byte[] name) {
-        frozen.remove(new NamedKey(database, name));
+    public void unfreeze(int database, byte[] name) {
+        frozenKeys.remove(new NamedKey(database, name));
     }
 
     boolean isAnyFrozen() {
-        return !frozen.isEmpty();
+        return !frozenKeys.isEmpty();
     }
 
     boolean isFrozen(int database, Slice key) {
-        return contains(frozen, database, key);
+        return contains(frozenKeys, database, key);
     }
 
     /// Whether the other node may have a copy of a key in this slot that clients must not see.
-    public boolean hasAnyIn(int slot) {
+    public boolean hasKeyInSlot(int slot) {
         return keys.stream().anyMatch(key -> HashSlot.of(key.name) == slot);
     }
 
     boolean isInDoubt(int database, Slice key) {
-        return contains(inDoubt, database, key);
+        return contains(keysInDoubt, database, key);
     }
 
     boolean contains(int database, Slice key) {

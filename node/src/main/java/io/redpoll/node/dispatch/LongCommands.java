@@ -12,12 +12,12 @@ import java.util.Set;
 public final class LongCommands {
     private final ServingState state;
     private final Pauses pauses;
-    private final Set<Running> running = new HashSet<>();
+    private final Set<Running> runningCommands = new HashSet<>();
     private final Set<Runnable> tasksAtNextEnd = new LinkedHashSet<>();
-    private volatile boolean anyRunning;
+    private volatile boolean isAnyRunning;
     private volatile int overdueCount;
-    private volatile boolean isEverythingHeld;
-    private volatile Runnable whenOverdue = () -> {};
+    private volatile boolean areAllSlotsHeld;
+    private volatile Runnable overdueListener = () -> {};
 
     public LongCommands(ServingState state, Pauses pauses) {
         this.state = state;
@@ -26,31 +26,31 @@ public final class LongCommands {
 
     /// A slow command that is running.
     public final class Running {
-        private final boolean holdsEverything;
+        private final boolean holdsAllSlots;
         private boolean isOverdue;
 
-        private Running(boolean holdsEverything) {
-            this.holdsEverything = holdsEverything;
+        private Running(boolean holdsAllSlots) {
+            this.holdsAllSlots = holdsAllSlots;
         }
 
         /// Called when the command has taken so long that other clients get BUSY. Has no effect if the command has
         /// ended.
-        public void overdue() {
+        public void markOverdue() {
             synchronized (LongCommands.this) {
-                if (!running.contains(this)) {
+                if (!runningCommands.contains(this)) {
                     return;
                 }
                 isOverdue = true;
                 updateRestrictions();
                 pauses.wakeAll();
             }
-            whenOverdue.run();
+            overdueListener.run();
         }
 
         public void end() {
             List<Runnable> tasks;
             synchronized (LongCommands.this) {
-                running.remove(this);
+                runningCommands.remove(this);
                 updateRestrictions();
                 tasks = List.copyOf(tasksAtNextEnd);
                 tasksAtNextEnd.clear();
@@ -61,14 +61,14 @@ public final class LongCommands {
     }
 
     /// Sets the task to run each time a command has taken too long.
-    void whenOverdue(Runnable task) {
-        whenOverdue = task;
+    void setOverdueListener(Runnable task) {
+        overdueListener = task;
     }
 
     /// Runs a task when the next slow command ends; at once if none is running. A task that is added twice runs once.
-    void whenOneEnds(Runnable task) {
+    void runAfterNextEnd(Runnable task) {
         synchronized (this) {
-            if (anyRunning) {
+            if (isAnyRunning) {
                 tasksAtNextEnd.add(task);
                 return;
             }
@@ -78,25 +78,25 @@ public final class LongCommands {
 
     /// Called when a slow command begins.
     ///
-    /// @param holdsEverything whether it holds all slots, so that no other command on keys can run
-    public synchronized Running begin(boolean holdsEverything) {
-        var command = new Running(holdsEverything);
-        running.add(command);
+    /// @param holdsAllSlots whether it holds all slots, so that no other command on keys can run
+    public synchronized Running begin(boolean holdsAllSlots) {
+        var command = new Running(holdsAllSlots);
+        runningCommands.add(command);
         updateRestrictions();
         return command;
     }
 
     private void updateRestrictions() {
-        anyRunning = !running.isEmpty();
-        if (anyRunning) {
+        isAnyRunning = !runningCommands.isEmpty();
+        if (isAnyRunning) {
             state.restrict(ServingState.LONG_COMMAND);
         } else {
             state.lift(ServingState.LONG_COMMAND);
         }
-        isEverythingHeld = running.stream().anyMatch(command -> command.holdsEverything);
-        overdueCount =
-                (int) running.stream().filter(command -> command.isOverdue).count();
-        if (running.stream().anyMatch(command -> command.isOverdue && command.holdsEverything)) {
+        areAllSlotsHeld = runningCommands.stream().anyMatch(command -> command.holdsAllSlots);
+        overdueCount = (int)
+                runningCommands.stream().filter(command -> command.isOverdue).count();
+        if (runningCommands.stream().anyMatch(command -> command.isOverdue && command.holdsAllSlots)) {
             state.restrict(ServingState.BUSY);
         } else {
             state.lift(ServingState.BUSY);
@@ -104,8 +104,8 @@ public final class LongCommands {
     }
 
     /// Whether a slow command may hold a lock.
-    boolean any() {
-        return anyRunning;
+    boolean isAnyRunning() {
+        return isAnyRunning;
     }
 
     /// Whether a slow command has taken so long that other commands get BUSY instead of waiting for it.
@@ -133,12 +133,12 @@ public final class LongCommands {
     }
 
     /// Whether a slow command may hold all locks, so that no key can be evicted.
-    boolean isEverythingHeld() {
-        return isEverythingHeld;
+    boolean areAllSlotsHeld() {
+        return areAllSlotsHeld;
     }
 
     /// The error for a command that needs a lock of a slow command.
-    CommandException refusal() {
-        return isAnyOverdue() ? CommandException.BUSY : Route.LATER;
+    CommandException lockConflictError() {
+        return isAnyOverdue() ? CommandException.BUSY : Route.RETRY_LATER;
     }
 }

@@ -16,35 +16,35 @@ import org.jspecify.annotations.Nullable;
 /// transactions with a connection command back.
 final class LoopHandoff {
     private final LongCommands longCommands;
-    private final Supplier<Dispatcher> standbys;
-    private final HeldSlots held;
+    private final Supplier<Dispatcher> standbyFactory;
+    private final HeldSlots heldSlots;
 
     /// The connection of the batch in progress, if it has a command that may hand off the loop.
     private Connection connection = DiscardingConnection.INSTANCE;
 
     /// The slow command; null unless the loop is handed off.
-    private LongCommands.@Nullable Running command;
+    private LongCommands.@Nullable Running longCommand;
 
-    private @Nullable Dispatcher standby;
+    private @Nullable Dispatcher standbyDispatcher;
     private boolean isStandby;
     private boolean hasNoLoop;
 
-    /// @param standbys creates the second dispatcher, when it is first needed
-    LoopHandoff(LongCommands longCommands, Supplier<Dispatcher> standbys, HeldSlots held) {
+    /// @param standbyFactory creates the second dispatcher, when it is first needed
+    LoopHandoff(LongCommands longCommands, Supplier<Dispatcher> standbyFactory, HeldSlots heldSlots) {
         this.longCommands = longCommands;
-        this.standbys = standbys;
-        this.held = held;
+        this.standbyFactory = standbyFactory;
+        this.heldSlots = heldSlots;
     }
 
     /// For the dispatcher of an [InternalClient]. Its slow commands only tell others not to wait for their locks.
-    void runWithoutLoop() {
+    void markWithoutLoop() {
         hasNoLoop = true;
     }
 
     /// Called before each command.
     ///
     /// @return false if the batch must end before it: see [Connection#prepareHandoff()]
-    boolean prepare(Session session, Command next) {
+    boolean prepareForCommand(Session session, Command next) {
         var transaction = session.transaction();
         boolean mayHandOff = (transaction != null && transaction.isOpen())
                 ? transaction.needsConnection() || next.name.equals("exec")
@@ -58,39 +58,39 @@ final class LoopHandoff {
 
     /// Hands the event loop off until [#endBatch()], if that is possible and has not happened yet.
     void begin() {
-        if (command == null && (hasNoLoop || connection.mayHandOffLoop())) {
-            command = longCommands.begin(held.holdsAll());
-            held.markLongHold();
+        if (longCommand == null && (hasNoLoop || connection.mayHandOffLoop())) {
+            longCommand = longCommands.begin(heldSlots.holdsAll());
+            heldSlots.markLongHold();
             connection.handOffLoop();
         }
     }
 
     /// Called after each batch, when its locks have been released.
     void endBatch() {
-        var ended = command;
+        var ended = longCommand;
         if (ended != null) {
-            held.clearLongHold();
+            heldSlots.clearLongHold();
             connection.takeLoopBack();
-            command = null;
+            longCommand = null;
             ended.end();
-            if (standby != null) {
-                standby.releaseCachedBlocks();
+            if (standbyDispatcher != null) {
+                standbyDispatcher.releaseCachedBlocks();
             }
         }
         connection = DiscardingConnection.INSTANCE;
     }
 
     boolean isActive() {
-        return command != null;
+        return longCommand != null;
     }
 
     /// The dispatcher that the event loop must use while the handoff [is active][#isActive()].
     Dispatcher standby() {
-        if (standby == null) {
-            standby = standbys.get();
-            standby.handoff().isStandby = true;
+        if (standbyDispatcher == null) {
+            standbyDispatcher = standbyFactory.get();
+            standbyDispatcher.handoff().isStandby = true;
         }
-        return standby;
+        return standbyDispatcher;
     }
 
     /// Whether this object belongs to such a dispatcher.

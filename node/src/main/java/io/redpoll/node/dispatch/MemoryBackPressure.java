@@ -14,11 +14,11 @@ final class MemoryBackPressure {
     private static final long CACHE_WAIT_MS_MAX = 60_000;
 
     /// Shared, so that the wait of a command does not begin again when it moves to a worker thread or back.
-    private static final ShortageTimer SHORTAGE = new ShortageTimer();
+    private static final ShortageTimer SHORTAGE_TIMER = new ShortageTimer();
 
     private final EvictionLimit evictionLimit;
-    private boolean isShort;
-    private long shortMs;
+    private boolean isMemoryShort;
+    private long shortageDurationMs;
 
     MemoryBackPressure(EvictionLimit evictionLimit) {
         this.evictionLimit = evictionLimit;
@@ -27,23 +27,23 @@ final class MemoryBackPressure {
     /// Called before each batch of commands.
     void update(long nowMs) {
         if (MemoryCeiling.PROCESS.bytes() == 0) {
-            isShort = false;
+            isMemoryShort = false;
         } else {
             evictionLimit.adaptToMemoryCeiling(nowMs);
-            isShort = MemoryCeiling.PROCESS.isNearCeiling()
+            isMemoryShort = MemoryCeiling.PROCESS.isNearCeiling()
                     || MemoryCeiling.PROCESS.unreservedBytes() < 0
                     || evictionLimit.isFarExceeded();
         }
-        shortMs = SHORTAGE.update(isShort, nowMs);
+        shortageDurationMs = SHORTAGE_TIMER.update(isMemoryShort, nowMs);
     }
 
-    boolean isShort() {
-        return isShort;
+    boolean isMemoryShort() {
+        return isMemoryShort;
     }
 
     /// Makes the current command start again soon, unless memory has been short for too long.
-    void holdBack() {
-        if (shortMs < (evictionLimit.mayEvictAnyKey() ? CACHE_WAIT_MS_MAX : WAIT_MS_MAX)) {
+    void holdBackUnlessTimedOut() {
+        if (shortageDurationMs < (evictionLimit.mayEvictAnyKey() ? CACHE_WAIT_MS_MAX : WAIT_MS_MAX)) {
             throw Route.MEMORY_IS_SHORT;
         }
     }

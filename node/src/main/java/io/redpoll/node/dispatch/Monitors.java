@@ -15,8 +15,8 @@ import java.util.function.LongSupplier;
 
 /// Sessions that see every command (MONITOR). Safe for any thread.
 ///
-/// If there is none, the only cost for a command is a call of [#any()]. Commands of one event loop are shown in order;
-/// those of different loops in any order.
+/// If there is none, the only cost for a command is a call of [#hasMonitors()]. Commands of one event loop are shown
+/// in order; those of different loops in any order.
 public final class Monitors {
     private static final char[] HEX = "0123456789abcdef".toCharArray();
 
@@ -25,7 +25,7 @@ public final class Monitors {
 
     private final Clock clock;
     private final List<Session> sessions = new CopyOnWriteArrayList<>();
-    private volatile boolean any;
+    private volatile boolean hasMonitors;
     private final LongSupplier unsentBytesMax;
 
     /// @param unsentBytesMax a monitor with more unread bytes is disconnected; 0 means no limit
@@ -41,17 +41,17 @@ public final class Monitors {
             return;
         }
         sessions.remove(session); // before RESET
-        session.subscriptions().monitor(true);
+        session.subscriptions().setMonitor(true);
         sessions.add(session);
-        any = true;
+        hasMonitors = true;
         session.onDisconnect(this, () -> {
-            session.subscriptions().monitor(false);
+            session.subscriptions().setMonitor(false);
             removeFormerMonitors();
         });
     }
 
-    boolean any() {
-        return any;
+    boolean hasMonitors() {
+        return hasMonitors;
     }
 
     /// Sends a command to all monitors. As in Redis, administrative commands and commands with the flag skip_monitor
@@ -60,7 +60,7 @@ public final class Monitors {
         if (command.has(Flag.ADMIN)) {
             return;
         }
-        var text = line(call);
+        var text = formatLine(call);
         var line = new Line(text, new Mailbox.SharedBytes(text.length));
         boolean hasFormerMonitors = false;
         for (var monitor : sessions) {
@@ -77,12 +77,12 @@ public final class Monitors {
 
     private synchronized void removeFormerMonitors() {
         sessions.removeIf(monitor -> !monitor.subscriptions().isMonitor());
-        any = !sessions.isEmpty();
+        hasMonitors = !sessions.isEmpty();
     }
 
     /// Formats a line like `+1700000000.123456 [0 127.0.0.1:5000] "set" "k" "v"`. Long arguments are truncated, because
     /// lines are queued on the heap.
-    private byte[] line(Call call) {
+    private byte[] formatLine(Call call) {
         long us = clock.nowUs();
         var session = call.session();
         var text = new StringBuilder(128)
@@ -110,42 +110,42 @@ public final class Monitors {
         return text.append("\r\n").toString().getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    private static void appendArgument(Slice argument, StringBuilder to) {
+    private static void appendArgument(Slice argument, StringBuilder out) {
         if (argument.length() <= ARGUMENT_BYTES_MAX) {
-            quote(argument, to);
+            appendQuoted(argument, out);
             return;
         }
-        quote(new Slice().point(argument.address(), ARGUMENT_BYTES_MAX), to);
-        to.setLength(to.length() - 1);
-        to.append("... (").append(argument.length() - ARGUMENT_BYTES_MAX).append(" more bytes)\"");
+        appendQuoted(new Slice().point(argument.address(), ARGUMENT_BYTES_MAX), out);
+        out.setLength(out.length() - 1);
+        out.append("... (").append(argument.length() - ARGUMENT_BYTES_MAX).append(" more bytes)\"");
     }
 
     /// Quotes and escapes a string as Redis does (sds.c, sdscatrepr).
-    static void quote(Slice bytes, StringBuilder to) {
-        to.append('"');
+    static void appendQuoted(Slice bytes, StringBuilder out) {
+        out.append('"');
         for (int i = 0; i < bytes.length(); i++) {
             int next = bytes.at(i) & 0xff;
             switch (next) {
-                case '\\', '"' -> to.append('\\').append((char) next);
-                case '\n' -> to.append("\\n");
-                case '\r' -> to.append("\\r");
-                case '\t' -> to.append("\\t");
-                case 7 -> to.append("\\a");
-                case '\b' -> to.append("\\b");
+                case '\\', '"' -> out.append('\\').append((char) next);
+                case '\n' -> out.append("\\n");
+                case '\r' -> out.append("\\r");
+                case '\t' -> out.append("\\t");
+                case 7 -> out.append("\\a");
+                case '\b' -> out.append("\\b");
                 default -> {
                     if (next >= ' ' && next < 127) {
-                        to.append((char) next);
+                        out.append((char) next);
                     } else {
-                        to.append("\\x").append(HEX[next >> 4]).append(HEX[next & 15]);
+                        out.append("\\x").append(HEX[next >> 4]).append(HEX[next & 15]);
                     }
                 }
             }
         }
-        to.append('"');
+        out.append('"');
     }
 
     private record Line(
-            @SuppressWarnings("ArrayRecordComponent") byte[] text, Mailbox.SharedBytes shared)
+            @SuppressWarnings("ArrayRecordComponent") byte[] text, Mailbox.SharedBytes sharedBytes)
             implements Mailbox.PushMessage {
 
         @Override

@@ -10,49 +10,49 @@ import io.redpoll.platform.bytes.Slice;
 /// shard. The slot's lock is held.
 final class MovingKeys {
     private final Access access;
-    private final KeysInTransit inTransit;
-    private final KeyPositions positions = new KeyPositions();
-    private final Slice first = new Slice();
-    private boolean areSeveral;
-    private int present;
-    private int missing;
+    private final KeysInTransit keysInTransit;
+    private final KeyPositions keyPositions = new KeyPositions();
+    private final Slice firstKey = new Slice();
+    private boolean hasDistinctKeys;
+    private int presentCount;
+    private int missingCount;
     private boolean hasKeyInTransit;
     private int slot = Frame.NO_SLOT;
 
-    MovingKeys(Access access, KeysInTransit inTransit) {
+    MovingKeys(Access access, KeysInTransit keysInTransit) {
         this.access = access;
-        this.inTransit = inTransit;
+        this.keysInTransit = keysInTransit;
     }
 
     void begin() {
-        areSeveral = false;
-        present = 0;
-        missing = 0;
+        hasDistinctKeys = false;
+        presentCount = 0;
+        missingCount = 0;
         hasKeyInTransit = false;
         slot = Frame.NO_SLOT;
     }
 
     /// Adds the keys of a command. Their bytes must stay at the same address until all keys have been added.
     void add(Call call) {
-        call.command().findKeys(call, positions);
+        call.command().findKeys(call, keyPositions);
         int database = call.session().db();
-        for (int i = 0; i < positions.count(); i++) {
-            add(database, call.at(positions.at(i)));
+        for (int i = 0; i < keyPositions.count(); i++) {
+            add(database, call.at(keyPositions.positionOf(i)));
         }
     }
 
     private void add(int database, Slice key) {
         if (slot == Frame.NO_SLOT) {
             slot = key.slot();
-            first.point(key);
+            firstKey.point(key);
         } else {
-            areSeveral |= !key.sameAs(first);
+            hasDistinctKeys |= !key.sameAs(firstKey);
         }
-        if (access.keys().existsIn(database, key) || inTransit.isInDoubt(database, key)) {
-            present++;
+        if (access.keys().existsIn(database, key) || keysInTransit.isInDoubt(database, key)) {
+            presentCount++;
         } else {
-            missing++;
-            hasKeyInTransit |= inTransit.contains(database, key);
+            missingCount++;
+            hasKeyInTransit |= keysInTransit.contains(database, key);
         }
     }
 
@@ -63,12 +63,12 @@ final class MovingKeys {
 
     /// How many of the keys are on this node. A key that is named several times counts once. A key in
     /// doubt counts even if it was deleted: see [KeysInTransit].
-    int present() {
-        return areSeveral ? present : Math.min(1, present);
+    int presentCount() {
+        return hasDistinctKeys ? presentCount : Math.min(1, presentCount);
     }
 
-    int missing() {
-        return areSeveral ? missing : Math.min(1, missing);
+    int missingCount() {
+        return hasDistinctKeys ? missingCount : Math.min(1, missingCount);
     }
 
     /// Whether MIGRATE is sending a key that was deleted here meanwhile.

@@ -46,18 +46,18 @@ final class OffloadedSession {
                     session.options().isReadonly(),
                     session.options().isAsking(),
                     session.options().isNoTouch(),
-                    session.remembersReads());
+                    session.tracksReadKeys());
         }
     }
 
     /// What the command replied, and what it changed in the client's session.
     ///
     /// @param bytes the reply, which the receiver must release; null if there is none
-    /// @param position see [ReplyDependencies#writtenPosition()]; 0 if nothing was written
-    /// @param masterPeriod see [ReplyDependencies#takeDataSeen()]
+    /// @param writtenPosition see [ReplyDependencies#writtenPosition()]; 0 if nothing was written
+    /// @param masterPeriod see [ReplyDependencies#takeReadMasterPeriod()]
     /// @param db the selected database: a transaction may contain SELECT
     /// @param isReadonly see [ClientOptions#isReadonly()]: a transaction may contain READONLY
-    record Reply(@Nullable ByteBuf bytes, long position, long masterPeriod, int db, boolean isReadonly) {
+    record Reply(@Nullable ByteBuf bytes, long writtenPosition, long masterPeriod, int db, boolean isReadonly) {
         void release() {
             if (bytes != null) {
                 bytes.release();
@@ -81,21 +81,21 @@ final class OffloadedSession {
     ///
     /// @param request the request in RESP; the caller keeps ownership
     /// @throws CommandException if the heap has no room for this many arguments; the command has not run then
-    Reply run(Client client, @Nullable CommandOrigin origin, ByteBuf request, int arguments) {
-        if (!requests.tryClearAndReserve(1, arguments)) {
-            throw CommandException.NEEDS_TOO_MUCH;
+    Reply run(Client client, @Nullable CommandOrigin origin, ByteBuf request, int argumentCount) {
+        if (!requests.tryClearAndReserve(1, argumentCount)) {
+            throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
         parse(request);
-        session.delegation().offloadFrom(client.session(), client.remembersReads());
-        session.actFor(client.session());
-        session.transaction(client.transaction());
-        session.db(client.db());
-        session.options().readonly(client.isReadonly());
-        session.options().asking(client.isAsking());
-        session.options().noTouch(client.isNoTouch());
+        session.delegation().markOffloadedFrom(client.session(), client.remembersReads());
+        session.copyContextFrom(client.session());
+        session.setTransaction(client.transaction());
+        session.selectDb(client.db());
+        session.options().setReadonly(client.isReadonly());
+        session.options().setAsking(client.isAsking());
+        session.options().setNoTouch(client.isNoTouch());
         session.reply().truncate(0); // a command that failed because of a bug may have left its reply
         session.reply().setProtocol(client.protocol());
-        session.dependencies().writtenPosition(0);
+        session.replyDependencies().noteWrittenPosition(0);
         dispatcher.origin(origin);
         while (dispatcher.run(session, requests) == 0) {
             LockSupport.parkNanos(RETRY_NS); // held back: a hand-over or a pause
@@ -107,16 +107,16 @@ final class OffloadedSession {
         dispatcher.releaseCachedBlocks();
         return new Reply(
                 session.reply().takeBuffer(),
-                session.dependencies().writtenPosition(),
-                session.dependencies().takeDataSeen(),
+                session.replyDependencies().writtenPosition(),
+                session.replyDependencies().takeReadMasterPeriod(),
                 session.db(),
                 session.options().isReadonly());
     }
 
     /// Serves the clients that are blocked on a key.
-    void serve(KeyWaits.Queue queue) {
-        dispatcher.waker().neverDefer();
-        dispatcher.retry(queue, null);
+    void serveBlockedClients(KeyWaits.Queue queue) {
+        dispatcher.waker().disableDeferring();
+        dispatcher.retryBlockedClients(queue, null);
         dispatcher.releaseCachedBlocks();
     }
 

@@ -6,9 +6,9 @@ import io.redpoll.node.command.Call;
 interface Offloader {
     /// Starts the call again on a worker thread. Its session waits until the reply is ready.
     ///
-    /// @param from the session's event loop
-    void offload(Call call, ClientLoop from);
+    /// @param clientLoop the session's event loop
+    void offload(Call call, ClientLoop clientLoop);
 
     /// Serves the clients that are blocked on a key soon.
-    void serve(KeyWaits.Queue queue);
+    void serveBlockedClients(KeyWaits.Queue queue);
 }

@@ -22,10 +22,10 @@ import java.util.function.IntPredicate;
 /// - writes, while the disk is far behind ([ServingState#DISK_BEHIND]);
 /// - commands on slots that other nodes are taking over ([ServingState#SLOTS_FROZEN]).
 public final class Pauses {
-    private static final int BY_CLIENT = ServingState.WRITES_PAUSED | ServingState.ALL_PAUSED;
-    private static final int BY_HAND_OVER = ServingState.PAUSED | ServingState.BETWEEN_MASTERS;
-    private static final int ALL = BY_HAND_OVER
-            | BY_CLIENT
+    private static final int CLIENT_PAUSE_MASK = ServingState.WRITES_PAUSED | ServingState.ALL_PAUSED;
+    private static final int HAND_OVER_PAUSE_MASK = ServingState.PAUSED | ServingState.BETWEEN_MASTERS;
+    private static final int ANY_PAUSE_MASK = HAND_OVER_PAUSE_MASK
+            | CLIENT_PAUSE_MASK
             | ServingState.LONG_COMMAND
             | ServingState.ENDING
             | ServingState.DISK_BEHIND
@@ -41,18 +41,18 @@ public final class Pauses {
     private final Runnable onRestrictionLifted;
     /// The waiting sessions, in the order in which they arrived and will continue. The value is the slot whose lock the
     /// session needs from a worker thread, or [Frame#NO_SLOT].
-    private final Map<Session, Integer> waiting = new LinkedHashMap<>();
+    private final Map<Session, Integer> awaitedSlotBySession = new LinkedHashMap<>();
 
     /// How many of them need a slot's lock, and how many such sessions were woken but have not tried again yet.
-    private final AtomicInteger lockWaiters = new AtomicInteger();
+    private final AtomicInteger lockWaiterCount = new AtomicInteger();
 
-    private final AtomicInteger wokenLockWaiters = new AtomicInteger();
-    private volatile long lockWaiterWokenNs = System.nanoTime();
+    private final AtomicInteger wokenLockWaiterCount = new AtomicInteger();
+    private volatile long lockWaiterWokenAtNs = System.nanoTime();
 
     /// See [#wakeUps()].
-    private final AtomicInteger wakeUps = new AtomicInteger();
+    private final AtomicInteger wakeUpCount = new AtomicInteger();
 
-    private long clientPauseBeganNs;
+    private long clientPauseStartedAtNs;
     /// The duration of the current CLIENT PAUSE; 0 if there is none.
     private long clientPauseMs;
 
@@ -65,7 +65,7 @@ public final class Pauses {
 
     /// A number that changes whenever a reason to wait may have ended.
     int wakeUps() {
-        return wakeUps.get();
+        return wakeUpCount.get();
     }
 
     /// Blocks the session until [#end(int)]. It then continues with the request that was not run.
@@ -74,35 +74,35 @@ public final class Pauses {
     ///     [Frame#NO_SLOT]
     /// @param wakeUpsBefore the result of [#wakeUps()] before the request was checked. If it has changed, the
     ///     session tries again at once, because it may have missed its wake-up.
-    synchronized void await(Session session, int slot, int wakeUpsBefore) {
+    synchronized void pauseSession(Session session, int slot, int wakeUpsBefore) {
         removeWaiter(session);
-        waiting.put(session, slot);
+        awaitedSlotBySession.put(session, slot);
         if (slot != Frame.NO_SLOT) {
-            lockWaiters.incrementAndGet();
+            lockWaiterCount.incrementAndGet();
         }
-        session.await(new Waiting() {
+        session.beginWait(new Waiting() {
             @Override
             public void cancel() {
                 removeWaiter(session);
             }
 
             @Override
-            public boolean needsOpenInput() {
-                return slot == Frame.NO_SLOT && state.is(BY_CLIENT | BY_HAND_OVER);
+            public boolean endsOnHalfClose() {
+                return slot == Frame.NO_SLOT && state.is(CLIENT_PAUSE_MASK | HAND_OVER_PAUSE_MASK);
             }
         });
-        if (wakeUps.get() != wakeUpsBefore || !state.is(ALL)) {
+        if (wakeUpCount.get() != wakeUpsBefore || !state.is(ANY_PAUSE_MASK)) {
             wake(session, slot);
-            waiting.remove(session);
+            awaitedSlotBySession.remove(session);
         } else if (slot != Frame.NO_SLOT) {
-            wakeUnless(this::isHeld); // it may have been released meanwhile
+            wakeUnless(this::isHeldByLongCommand); // it may have been released meanwhile
         }
     }
 
     private synchronized void removeWaiter(Session session) {
-        var slot = waiting.remove(session);
+        var slot = awaitedSlotBySession.remove(session);
         if (slot != null && slot != Frame.NO_SLOT) {
-            lockWaiters.decrementAndGet();
+            lockWaiterCount.decrementAndGet();
         }
     }
 
@@ -122,14 +122,15 @@ public final class Pauses {
 
     /// Implements CLIENT PAUSE. As in Redis, one pause does not shorten or weaken another (networking.c, pauseClients).
     ///
-    /// @param ms the duration of the pause; the caller must call [#endClientPauseIfDue(long)] after that time
+    /// @param durationMs the duration of the pause; the caller must call [#endClientPauseIfDue(long)] after that
+    ///     time
     /// @param nowNs the current time of the monotonic clock
-    public synchronized void pauseClients(long ms, boolean all, long nowNs) {
-        if (ms > clientPauseLeftMs(nowNs)) {
-            clientPauseBeganNs = nowNs;
-            clientPauseMs = ms;
+    public synchronized void pauseClients(long durationMs, boolean pausesAllCommands, long nowNs) {
+        if (durationMs > clientPauseLeftMs(nowNs)) {
+            clientPauseStartedAtNs = nowNs;
+            clientPauseMs = durationMs;
         }
-        state.restrict(all ? BY_CLIENT : ServingState.WRITES_PAUSED);
+        state.restrict(pausesAllCommands ? CLIENT_PAUSE_MASK : ServingState.WRITES_PAUSED);
     }
 
     /// Ends a CLIENT PAUSE if it has timed out.
@@ -146,21 +147,21 @@ public final class Pauses {
     }
 
     private long clientPauseLeftMs(long nowNs) {
-        return clientPauseMs == 0 ? 0 : clientPauseMs - TimeUnit.NANOSECONDS.toMillis(nowNs - clientPauseBeganNs);
+        return clientPauseMs == 0 ? 0 : clientPauseMs - TimeUnit.NANOSECONDS.toMillis(nowNs - clientPauseStartedAtNs);
     }
 
     /// CLIENT UNPAUSE.
     public synchronized void unpauseClients() {
         clientPauseMs = 0;
-        end(BY_CLIENT);
+        end(CLIENT_PAUSE_MASK);
     }
 
     /// Waits until commands are no longer held back by a hand-over.
     ///
     /// @return false if the wait timed out
-    public synchronized boolean awaitEnd(long time, TimeUnit unit) throws InterruptedException {
+    public synchronized boolean awaitHandOverEnd(long time, TimeUnit unit) throws InterruptedException {
         long deadline = System.nanoTime() + unit.toNanos(time);
-        while (state.is(BY_HAND_OVER)) {
+        while (state.is(HAND_OVER_PAUSE_MASK)) {
             long left = deadline - System.nanoTime();
             if (left <= 0) {
                 return false;
@@ -172,38 +173,38 @@ public final class Pauses {
 
     /// Called when a slow command has ended: wakes the clients that waited for its slots, so that they try again.
     void wakeUnlessSlotIsHeld() {
-        wakeUps.incrementAndGet();
-        wakeUnless(this::isHeld);
+        wakeUpCount.incrementAndGet();
+        wakeUnless(this::isHeldByLongCommand);
     }
 
     /// Whether a client has found a lock taken by a slow command, and has not tried again since.
     boolean hasLockWaiters() {
-        return lockWaiters.get() > 0 || wokenLockWaiters.get() > 0;
+        return lockWaiterCount.get() > 0 || wokenLockWaiterCount.get() > 0;
     }
 
     /// Wakes the clients whose locks are free, and waits briefly until they have tried again. The caller holds no
     /// lock.
     void yieldToLockWaiters() {
-        wakeUnless(slot -> slot == Frame.NO_SLOT || isHeld(slot));
-        long sinceNs = lockWaiterWokenNs;
-        while (wokenLockWaiters.get() > 0 && System.nanoTime() - sinceNs < YIELD_NS_MAX) {
+        wakeUnless(slot -> slot == Frame.NO_SLOT || isHeldByLongCommand(slot));
+        long sinceNs = lockWaiterWokenAtNs;
+        while (wokenLockWaiterCount.get() > 0 && System.nanoTime() - sinceNs < YIELD_NS_MAX) {
             LockSupport.parkNanos(YIELD_POLL_NS);
         }
     }
 
-    private boolean isHeld(int slot) {
+    private boolean isHeldByLongCommand(int slot) {
         return slot != Frame.NO_SLOT && locks.isHeldForLong(slot);
     }
 
     /// Lets all paused clients try again.
     void wakeAll() {
-        wakeUps.incrementAndGet();
+        wakeUpCount.incrementAndGet();
         wakeUnless(_ -> false);
     }
 
     private synchronized void wakeUnless(IntPredicate isHeld) {
         notifyAll();
-        for (var entries = waiting.entrySet().iterator(); entries.hasNext(); ) {
+        for (var entries = awaitedSlotBySession.entrySet().iterator(); entries.hasNext(); ) {
             var entry = entries.next();
             if (!isHeld.test(entry.getValue())) {
                 wake(entry.getKey(), entry.getValue());
@@ -217,12 +218,12 @@ public final class Pauses {
             session.connection().execute(session::wake);
             return;
         }
-        lockWaiterWokenNs = System.nanoTime();
-        wokenLockWaiters.incrementAndGet();
-        lockWaiters.decrementAndGet();
+        lockWaiterWokenAtNs = System.nanoTime();
+        wokenLockWaiterCount.incrementAndGet();
+        lockWaiterCount.decrementAndGet();
         session.connection().execute(() -> {
             session.wake();
-            session.connection().execute(wokenLockWaiters::decrementAndGet); // after the task that runs the command
+            session.connection().execute(wokenLockWaiterCount::decrementAndGet); // after the task that runs the command
         });
     }
 }

@@ -34,23 +34,23 @@ final class ReadyKeys implements KeyspaceObserver {
 
     @Override
     public void databaseEmptied(int database) {
-        addAll(database);
+        addAllOfDatabase(database);
     }
 
     @Override
     public void databasesSwapped(int one, int other) {
-        addAll(one);
-        addAll(other);
+        addAllOfDatabase(one);
+        addAllOfDatabase(other);
     }
 
     private void addIfAwaited(int database, Slice key) {
-        if (isActive() && waits.inSlot(key.slot())) {
-            add(waits.queue(database, key));
+        if (isActive() && waits.hasWaitsInSlot(key.slot())) {
+            add(waits.findQueue(database, key));
         }
     }
 
-    private void addAll(int database) {
-        waits.queues(database).forEach(this::add);
+    private void addAllOfDatabase(int database) {
+        waits.queuesOfDb(database).forEach(this::add);
     }
 
     void add(KeyWaits.@Nullable Queue queue) {
@@ -59,7 +59,7 @@ final class ReadyKeys implements KeyspaceObserver {
         }
     }
 
-    boolean any() {
+    boolean hasAny() {
         return !queues.isEmpty();
     }
 

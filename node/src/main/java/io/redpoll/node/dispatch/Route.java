@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class Route {
     /// It is not known yet which node runs the command, for instance during a failover. The command is held back and
     /// tried again. Never sent to a client.
-    static final CommandException LATER = new CommandException("TRYAGAIN Held back");
+    static final CommandException RETRY_LATER = new CommandException("TRYAGAIN Held back");
 
     /// The client was redirected here, but according to this node's map the slot is not moving here. The map may be out
     /// of date, so the command is tried again soon. Never sent to a client.
@@ -28,7 +28,7 @@ final class Route {
 
     /// MIGRATE is sending the key, which is frozen or was deleted, so the command is tried again soon: see
     /// [KeysInTransit]. Never sent to a client.
-    static final CommandException IN_TRANSIT = new CommandException("TRYAGAIN Held back");
+    static final CommandException KEY_IN_TRANSIT = new CommandException("TRYAGAIN Held back");
 
     /// The command is tried again soon: see [MemoryBackPressure]. Never sent to a client.
     static final CommandException MEMORY_IS_SHORT = new CommandException("TRYAGAIN Held back");
@@ -41,30 +41,32 @@ final class Route {
     private static final long MAP_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /// The restrictions with which the cluster counts as down.
-    private static final int DOWN = ServingState.UNCOVERED | ServingState.CUT_OFF;
+    private static final int CLUSTER_DOWN_MASK = ServingState.UNCOVERED | ServingState.CUT_OFF;
 
     private Route() {}
 
     /// Whether a command must be tried again instead of answered.
     static boolean isHeldBack(CommandException outcome) {
-        return outcome == LATER
+        return outcome == RETRY_LATER
                 || outcome == MAP_IS_OLD
-                || outcome == IN_TRANSIT
+                || outcome == KEY_IN_TRANSIT
                 || outcome == MEMORY_IS_SHORT
                 || outcome == LOCK_IS_TAKEN;
     }
 
     /// Returns the redirect or the error for a command, or null if this node runs it. If [#isHeldBack] is true for the
     /// result, the command must be tried again later.
-    static @Nullable CommandException check(int slot, Command command, Session session, ServingState state) {
+    static @Nullable CommandException checkSlot(int slot, Command command, Session session, ServingState state) {
         // Restrictions are read first, because other threads change the map and then lift a restriction.
         int restrictions = state.restrictions();
         var slots = state.slots();
-        if (session.options().isLimitedToStaleKeys() && slots.stateOf(slot) != SlotState.MOVED_AWAY) {
+        if (session.options().isLimitedToMovedSlots() && slots.stateOf(slot) != SlotState.MOVED_AWAY) {
             return CommandException.TRY_AGAIN;
         }
-        if ((restrictions & DOWN) != 0 && session.caller() == Caller.CLIENT && slots.shardOfSlot(slot) != null) {
-            var down = checkDown(restrictions, command, state);
+        if ((restrictions & CLUSTER_DOWN_MASK) != 0
+                && session.caller() == Caller.CLIENT
+                && slots.shardOfSlot(slot) != null) {
+            var down = checkClusterDown(restrictions, command, state);
             if (down != null) {
                 return down;
             }
@@ -85,13 +87,13 @@ final class Route {
             case OWNED, MIGRATING -> !slots.isFrozen(slot);
             case IMPORTING -> slots.isMaster() && (isRedirected(command, session) || movesKeys(command, session));
             case IMPORTING_ATOMICALLY -> slots.isMaster() && session.caller() == Caller.INTERNAL;
-            case MOVED_AWAY -> session.options().isLimitedToStaleKeys();
+            case MOVED_AWAY -> session.options().isLimitedToMovedSlots();
             case FOREIGN -> slots.isMaster() && movesKeys(command, session);
         };
     }
 
     private static boolean isRedirected(Command command, Session session) {
-        return (session.options().isAsking() && !session.options().hasAwaitedMap()) || command.has(Flag.ASKING);
+        return (session.options().isAsking() && !session.options().hasAwaitedClusterMap()) || command.has(Flag.ASKING);
     }
 
     /// Routes a command that belongs to this shard, on a node that is not its master, or not yet.
@@ -106,7 +108,7 @@ final class Route {
             return null;
         }
         if ((restrictions & ServingState.BETWEEN_MASTERS) != 0) {
-            return LATER;
+            return RETRY_LATER;
         }
         return redirectOrWait(slot, command, session, state, slots);
     }
@@ -120,13 +122,14 @@ final class Route {
     /// Redirects a command, unless the next map may bring its slot here.
     private static CommandException redirectOrWait(
             int slot, Command command, Session session, ServingState state, SlotMap slots) {
-        boolean mayBeOwnSoon = awaitsMap(slot, command, session, slots) || awaitsTransfer(slot, session, slots, state);
+        boolean mayBeOwnSoon =
+                shouldAwaitNewerMap(slot, command, session, slots) || shouldAwaitTransfer(slot, session, slots, state);
         return mayBeOwnSoon ? MAP_IS_OLD : redirectToOwner(slot, slots, session, state);
     }
 
     /// The error for a command on keys or shard channels while the cluster is down; null if it may run. [Admission]
     /// refuses the writes of a master that is cut off.
-    static @Nullable CommandException checkDown(int restrictions, Command command, ServingState state) {
+    static @Nullable CommandException checkClusterDown(int restrictions, Command command, ServingState state) {
         boolean isUncovered = (restrictions & ServingState.UNCOVERED) != 0;
         if (!isUncovered && (restrictions & (ServingState.CUT_OFF | ServingState.REPLICA)) != ServingState.CUT_OFF) {
             return null;
@@ -140,14 +143,14 @@ final class Route {
 
     /// The outcome of a command that needs a frozen slot.
     static CommandException frozenSlotOutcome(int restrictions) {
-        return (restrictions & ServingState.SLOTS_IN_DOUBT) == 0 ? LATER : CommandException.SLOT_IN_DOUBT;
+        return (restrictions & ServingState.SLOTS_IN_DOUBT) == 0 ? RETRY_LATER : CommandException.SLOT_IN_DOUBT;
     }
 
     /// A client that has waited goes back to the owner when the slot begins to move here. Its redirect may be from
     /// an earlier move, and its key still at the source.
-    private static boolean awaitsMap(int slot, Command command, Session session, SlotMap slots) {
+    private static boolean shouldAwaitNewerMap(int slot, Command command, Session session, SlotMap slots) {
         if (command.has(Flag.ASKING) && !session.options().isAsking()) {
-            session.options().asking(true);
+            session.options().setAsking(true);
         }
         if (!session.options().isAsking()
                 || !slots.isMaster()
@@ -155,12 +158,12 @@ final class Route {
                 || System.nanoTime() - session.options().askedAtNs() >= MAP_WAIT_NS) {
             return false;
         }
-        session.options().noteAwaitedMap();
+        session.options().markClusterMapAwaited();
         return true;
     }
 
     /// A script cannot wait, because it may have written already.
-    private static boolean awaitsTransfer(int slot, Session session, SlotMap slots, ServingState state) {
+    private static boolean shouldAwaitTransfer(int slot, Session session, SlotMap slots, ServingState state) {
         return slots.stateOf(slot) == SlotState.IMPORTING_ATOMICALLY
                 && state.awaitsTransfer()
                 && session.caller() == Caller.CLIENT;
@@ -171,12 +174,13 @@ final class Route {
         return command.name.equals("migrate") || (session.caller() == Caller.INTERNAL && !command.has(Flag.GROWS));
     }
 
-    /// Like [#check(int, Command, Session, ServingState)], for a client that waits for keys. If it was admitted by
-    /// ASKING, it may continue to wait.
-    static @Nullable CommandException checkWaiting(int slot, Command command, Session session, ServingState state) {
+    /// Like [#checkSlot(int, Command, Session, ServingState)], for a client that waits for keys. If it was
+    /// admitted by ASKING, it may continue to wait.
+    static @Nullable CommandException checkBlockedClient(
+            int slot, Command command, Session session, ServingState state) {
         var slots = state.slots();
         boolean isImporting = slots.stateOf(slot) == SlotState.IMPORTING && slots.isMaster();
-        return isImporting ? null : check(slot, command, session, state);
+        return isImporting ? null : checkSlot(slot, command, session, state);
     }
 
     /// Routes a command on a slot whose keys are moving, depending on which of its keys are here. The slot's lock
@@ -184,49 +188,57 @@ final class Route {
     /// target, and a command on several keys must wait until all of them are on one node.
     ///
     /// @param slots the map that was used to find the keys
-    /// @param present how many of the keys are here
-    /// @param missing how many are not here
-    static @Nullable CommandException checkKeys(
-            int slot, Command command, Session session, ServingState state, SlotMap slots, int present, int missing) {
-        if (missing == 0 || !command.usesKeys() || movesKeys(command, session)) {
+    /// @param presentCount how many of the keys are here
+    /// @param missingCount how many are not here
+    static @Nullable CommandException checkMovingKeys(
+            int slot,
+            Command command,
+            Session session,
+            ServingState state,
+            SlotMap slots,
+            int presentCount,
+            int missingCount) {
+        if (missingCount == 0 || !command.usesKeys() || movesKeys(command, session)) {
             return null;
         }
         if (slots.stateOf(slot).isImporting()) {
-            return present + missing > 1 ? CommandException.TRY_AGAIN : null;
+            return presentCount + missingCount > 1 ? CommandException.TRY_AGAIN : null;
         }
         if (isReturningKey(command, session) && !state.isEmptied(slot)) {
             return null;
         }
-        return present > 0 ? CommandException.TRY_AGAIN : ask(slot, session, state, slots);
+        return presentCount > 0 ? CommandException.TRY_AGAIN : askRedirect(slot, session, state, slots);
     }
 
     /// Whether another node's MIGRATE brings a key back to the owner of a moving slot, as `redis-cli --cluster fix`
     /// does.
     private static boolean isReturningKey(Command command, Session session) {
-        return command.has(Flag.ASKING) && !session.isQueueing() && !session.isOfScript();
+        return command.has(Flag.ASKING) && !session.isInMulti() && !session.isScriptSession();
     }
 
-    /// Like [#check(int, Command, Session, ServingState)]. If the slot's keys are moving, the result also depends on
-    /// which keys are here.
+    /// Like [#checkSlot(int, Command, Session, ServingState)]. If the slot's keys are moving, the result also
+    /// depends on which keys are here.
     static @Nullable CommandException checkKeys(MovingKeys keys, Command command, Session session, ServingState state) {
         var slots = state.slots();
-        var redirect = check(keys.slot(), command, session, state);
+        var redirect = checkSlot(keys.slot(), command, session, state);
         if (redirect != null) {
             return redirect;
         }
         if (!slots.stateOf(keys.slot()).isMovingKeyByKey()) {
-            boolean isAtWrongNode = !slots.isOwnShard(keys.slot()) && keys.present() == 0;
+            boolean isAtWrongNode = !slots.isOwnShard(keys.slot()) && keys.presentCount() == 0;
             return isAtWrongNode && command.name.equals("migrate")
                     ? redirectToOwner(keys.slot(), slots, session, state)
                     : null;
         }
-        var outcome = checkKeys(keys.slot(), command, session, state, slots, keys.present(), keys.missing());
+        var outcome =
+                checkMovingKeys(keys.slot(), command, session, state, slots, keys.presentCount(), keys.missingCount());
         if (outcome != null && keys.hasKeyInTransit()) {
-            return IN_TRANSIT;
+            return KEY_IN_TRANSIT;
         }
         if (outcome != null) {
-            session.dependencies()
-                    .sawData(state.masterPeriod()); // replicas must have the deletion of the keys first, see StrictGate
+            session.replyDependencies()
+                    .noteDataRead(
+                            state.masterPeriod()); // replicas must have the deletion of the keys first, see StrictGate
         }
         return outcome;
     }
@@ -235,10 +247,10 @@ final class Route {
     ///
     /// @param restrictions the current restrictions, at least one of which stops writes
     /// @param slot the command's slot; [Frame#NO_SLOT] if the command works on more than one
-    static @Nullable CommandException checkMaster(
+    static @Nullable CommandException checkStillMaster(
             int restrictions, int slot, Command command, Session session, ServingState state, Journal journal) {
         if (session.caller() == Caller.MASTER) {
-            return (restrictions & ServingState.STANDS_STILL) == 0 ? null : LATER;
+            return (restrictions & ServingState.STANDS_STILL) == 0 ? null : RETRY_LATER;
         }
         int others =
                 restrictions & ~ServingState.LONG_COMMAND; // a command that loads a library is a long command itself
@@ -246,7 +258,7 @@ final class Route {
             return null;
         }
         if ((restrictions & (ServingState.STANDS_STILL | ServingState.BETWEEN_MASTERS)) != 0) {
-            return LATER;
+            return RETRY_LATER;
         }
         if ((restrictions & ServingState.REPLICA) == 0) {
             return CommandException.LOADING;
@@ -254,8 +266,8 @@ final class Route {
         if (!state.isClusterEnabled() || slot == Frame.NO_SLOT) {
             return CommandException.READ_ONLY;
         }
-        var redirect = check(slot, command, session, state);
-        return redirect == null ? LATER : redirect; // this node has become the master again
+        var redirect = checkSlot(slot, command, session, state);
+        return redirect == null ? RETRY_LATER : redirect; // this node has become the master again
     }
 
     /// Whether this is a FUNCTION command on a node that is in no shard yet. `redis-cli --cluster add-node` copies the
@@ -270,7 +282,8 @@ final class Route {
                 && journal.epochs().epoch() == 0;
     }
 
-    private static @Nullable CommandException ask(int slot, Session session, ServingState state, SlotMap slots) {
+    private static @Nullable CommandException askRedirect(
+            int slot, Session session, ServingState state, SlotMap slots) {
         var move = slots.move(slot);
         var target = move == null ? null : slots.shard(move.getTarget());
         var master = target == null ? null : slots.master(target);
@@ -282,7 +295,7 @@ final class Route {
         if (shard == null) {
             return slots.assignedSlots() == HashSlot.COUNT
                     ? CommandException.CLUSTER_DOWN
-                    : CommandException.SLOT_UNBOUND;
+                    : CommandException.SLOT_NOT_SERVED;
         }
         var master = slots.master(shard);
         if (master == null || master.getId().equals(slots.self())) {

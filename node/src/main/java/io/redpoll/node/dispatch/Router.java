@@ -15,103 +15,109 @@ import io.redpoll.node.session.Session;
 final class Router {
     private final ServingState state;
     private final Journal journal;
-    private final HeldSlots held;
-    private final MovingKeys moving;
-    private final KeysInTransit inTransit;
-    private final KeyPositions positions = new KeyPositions();
+    private final HeldSlots heldSlots;
+    private final MovingKeys movingKeys;
+    private final KeysInTransit keysInTransit;
+    private final KeyPositions keyPositions = new KeyPositions();
 
     /// The serial number of the map that was used to route the batch's commands. If it has changed since, a command
     /// is routed again when its slot is locked.
     private long mapSerial;
 
-    Router(ServingState state, Journal journal, HeldSlots held, MovingKeys moving, KeysInTransit inTransit) {
+    Router(
+            ServingState state,
+            Journal journal,
+            HeldSlots heldSlots,
+            MovingKeys movingKeys,
+            KeysInTransit keysInTransit) {
         this.state = state;
         this.journal = journal;
-        this.held = held;
-        this.moving = moving;
-        this.inTransit = inTransit;
+        this.heldSlots = heldSlots;
+        this.movingKeys = movingKeys;
+        this.keysInTransit = keysInTransit;
     }
 
     void beginBatch() {
         mapSerial = state.slots().serial();
     }
 
-    /// The keys that [#addSlots] has found last.
-    KeyPositions positions() {
-        return positions;
+    /// The keys that [#addKeySlots] has found last.
+    KeyPositions keyPositions() {
+        return keyPositions;
     }
 
-    /// Locks the slot of a command with one key, after [#routeTo].
+    /// Locks the slot of a command with one key, after [#requireSlotServedHere].
     void lockSlot(int slot, Call call) {
-        requireKeysThawed(call);
-        held.hold(slot);
+        requireKeysNotFrozen(call);
+        heldSlots.lockOnly(slot);
         requireStillMaster(slot, call.command(), call.session());
         if (mayHaveMoved(slot)) {
-            requireKeys(call.command(), call, call.session());
+            requireKeysOnThisNode(call.command(), call, call.session());
         }
     }
 
-    /// Routes a command with several keys and locks their slots, after [#addSlots].
-    void lockAdded(Call call) {
+    /// Routes a command with several keys and locks their slots, after [#addKeySlots].
+    void routeAndLockAdded(Call call) {
         var command = call.command();
         var session = call.session();
-        route(command, session);
-        requireKeysThawed(call);
-        lock(command);
-        requireStillMaster(held.onlySlot(), command, session);
-        requireFoundKeys(call);
+        routeAddedSlots(command, session);
+        requireKeysNotFrozen(call);
+        lockAddedOrAllSlots(command);
+        requireStillMaster(heldSlots.onlySlot(), command, session);
+        rerouteIfKeysMayHaveMoved(call);
     }
 
     /// Replaces the locks of a script's keys by all locks. The keys may move to another node in between.
-    void widenToAll(Call call) {
-        held.holdAll();
-        call.command().findKeys(call, positions);
-        requireFoundKeys(call);
+    void widenLocksToAllSlots(Call call) {
+        heldSlots.lockAll();
+        call.command().findKeys(call, keyPositions);
+        rerouteIfKeysMayHaveMoved(call);
     }
 
-    private void requireFoundKeys(Call call) {
-        if (positions.count() > 0 && mayHaveMoved(call.at(positions.at(0)).slot())) {
-            requireKeys(call.command(), call, call.session());
+    private void rerouteIfKeysMayHaveMoved(Call call) {
+        if (keyPositions.count() > 0
+                && mayHaveMoved(call.at(keyPositions.positionOf(0)).slot())) {
+            requireKeysOnThisNode(call.command(), call, call.session());
         }
     }
 
     /// Locks all slots, for a write without keys.
     void lockAll(Call call) {
-        held.holdAll();
+        heldSlots.lockAll();
         requireStillMaster(Frame.NO_SLOT, call.command(), call.session());
         requireNothingFrozen();
     }
 
     /// Locks the slots that were added, or all slots if the command may use keys in other slots.
-    private void lock(Command command) {
-        if (command.looksElsewhere && !state.isClusterEnabled()) {
-            held.holdAll();
+    private void lockAddedOrAllSlots(Command command) {
+        if (command.usesUndeclaredKeys && !state.isClusterEnabled()) {
+            heldSlots.lockAll();
         } else {
-            held.lockAdded();
+            heldSlots.lockAdded();
         }
     }
 
-    void addSlots(Command command, Call call) {
-        command.findKeys(call, positions);
-        for (int i = 0; i < positions.count(); i++) {
-            held.add(call.at(positions.at(i)).slot());
+    void addKeySlots(Command command, Call call) {
+        command.findKeys(call, keyPositions);
+        for (int i = 0; i < keyPositions.count(); i++) {
+            heldSlots.add(call.at(keyPositions.positionOf(i)).slot());
         }
     }
 
     /// In cluster mode: checks that all keys of the command are in one slot, and that this node serves it.
-    private void route(Command command, Session session) {
-        if (!state.isClusterEnabled() || positions.count() == 0) {
+    private void routeAddedSlots(Command command, Session session) {
+        if (!state.isClusterEnabled() || keyPositions.count() == 0) {
             return;
         }
-        if (!held.isOneSlot()) {
+        if (!heldSlots.hasSingleAddedSlot()) {
             throw CommandException.CROSS_SLOT;
         }
-        routeTo(held.firstAdded(), command, session);
+        requireSlotServedHere(heldSlots.firstAddedSlot(), command, session);
     }
 
-    void routeTo(int slot, Command command, Session session) {
+    void requireSlotServedHere(int slot, Command command, Session session) {
         if (state.isClusterEnabled()) {
-            var redirect = Route.check(slot, command, session, state);
+            var redirect = Route.checkSlot(slot, command, session, state);
             if (redirect != null) {
                 throw redirect;
             }
@@ -128,9 +134,9 @@ final class Router {
                 || (restrictions & (ServingState.REPLICA | ServingState.LOADING | ServingState.STANDS_STILL)) == 0) {
             return;
         }
-        var refused = Route.checkMaster(restrictions, slot, command, session, state, journal);
+        var refused = Route.checkStillMaster(restrictions, slot, command, session, state, journal);
         if (refused != null) {
-            held.release();
+            heldSlots.release();
             throw refused;
         }
     }
@@ -140,16 +146,16 @@ final class Router {
     void requireNothingFrozen() {
         int restrictions = state.restrictions();
         if ((restrictions & (ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT)) != 0) {
-            held.release();
+            heldSlots.release();
             throw Route.frozenSlotOutcome(restrictions);
         }
     }
 
     /// Holds a client's write back while MIGRATE has frozen one of its keys. No lock is needed: MIGRATE notices a
     /// write that has just passed, and sends the key again.
-    void requireKeysThawed(Call call) {
-        if (inTransit.isAnyFrozen() && call.session().caller() == Caller.CLIENT && writesFrozenKey(call)) {
-            throw Route.IN_TRANSIT;
+    void requireKeysNotFrozen(Call call) {
+        if (keysInTransit.isAnyFrozen() && call.session().caller() == Caller.CLIENT && writesFrozenKey(call)) {
+            throw Route.KEY_IN_TRANSIT;
         }
     }
 
@@ -158,9 +164,9 @@ final class Router {
         if (!command.mayWrite(call) || Route.movesKeys(command, call.session())) {
             return false;
         }
-        command.findKeys(call, positions);
-        for (int i = 0; i < positions.count(); i++) {
-            if (inTransit.isFrozen(call.session().db(), call.at(positions.at(i)))) {
+        command.findKeys(call, keyPositions);
+        for (int i = 0; i < keyPositions.count(); i++) {
+            if (keysInTransit.isFrozen(call.session().db(), call.at(keyPositions.positionOf(i)))) {
                 return true;
             }
         }
@@ -182,17 +188,17 @@ final class Router {
 
     /// Routes a command again with its slot locked. If the slot's keys are moving, the route depends on which keys are
     /// here.
-    private void requireKeys(Command command, Call call, Session session) {
-        moving.begin();
-        moving.add(call);
-        requireKeys(moving, command, session);
+    private void requireKeysOnThisNode(Command command, Call call, Session session) {
+        movingKeys.begin();
+        movingKeys.add(call);
+        requireKeysOnThisNode(movingKeys, command, session);
     }
 
     /// @param keys the keys of a command, or of all commands of a transaction
-    void requireKeys(MovingKeys keys, Command command, Session session) {
+    void requireKeysOnThisNode(MovingKeys keys, Command command, Session session) {
         var redirect = Route.checkKeys(keys, command, session, state);
         if (redirect != null) {
-            held.release();
+            heldSlots.release();
             throw redirect;
         }
     }
@@ -201,9 +207,9 @@ final class Router {
     /// must work on one slot, which this node serves.
     ///
     /// @return that slot; [Frame#NO_SLOT] if cluster mode is off or the command has no keys
-    int addRouted(Session session, Command command, Call call) {
-        addSlots(command, call);
-        route(command, session);
-        return state.isClusterEnabled() && positions.count() > 0 ? held.firstAdded() : Frame.NO_SLOT;
+    int addSlotsAndRoute(Session session, Command command, Call call) {
+        addKeySlots(command, call);
+        routeAddedSlots(command, session);
+        return state.isClusterEnabled() && keyPositions.count() > 0 ? heldSlots.firstAddedSlot() : Frame.NO_SLOT;
     }
 }

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// before it has changed anything, it restarts with all slots locked, which has no visible effect. Otherwise it
 /// waits for the extra lock with a timeout, because two such scripts could deadlock.
 final class ScriptDispatcher implements ScriptCalls {
-    static final long EXTRA_LOCK_NS_MAX = 100_000_000;
-    private static final Bounds NO_SCRIPT = new Bounds(ScriptFlags.UNDECLARED, false, false, () -> true);
+    static final long EXTRA_LOCK_TIMEOUT_NS = 100_000_000;
+    private static final Bounds NO_SCRIPT_BOUNDS = new Bounds(ScriptFlags.UNDECLARED, false, false, () -> true);
 
     /// Decides the race between a script's first write and a thread that wants to kill the script.
     private enum Writes {
@@ -47,26 +47,27 @@ final class ScriptDispatcher implements ScriptCalls {
     private final Counters counters;
     private final LongCommands longCommands;
     private final AtomicBoolean scriptsMayDebug;
-    private final CommandFinder finder;
+    private final CommandFinder commandFinder;
     private final ServingState state;
-    private final HeldSlots held;
+    private final HeldSlots heldSlots;
     private final Router router;
     private final LoopHandoff handoff;
     private final Session session;
-    private final KeyPositions positions = new KeyPositions();
+    private final KeyPositions keyPositions = new KeyPositions();
     private final KeyPositions declaredKeyPositions = new KeyPositions();
     private final Access access;
 
-    private @Nullable Call call;
+    private @Nullable Call innerCall;
     private @Nullable Call scriptCall;
-    private Bounds bounds = NO_SCRIPT;
+    private Bounds bounds = NO_SCRIPT_BOUNDS;
     private final BitSet declaredSlots = new BitSet();
-    private int restrictions;
+    private int restrictionsAtStart;
     private boolean hasRoom;
     private long startedNs;
-    private final AtomicReference<Writes> writes = new AtomicReference<>(Writes.ALLOWED);
+    private final AtomicReference<Writes> writeState = new AtomicReference<>(Writes.ALLOWED);
 
-    /// Whether a write has run. Unlike in [#writes], one that may still move to a worker thread does not count.
+    /// Whether a write has run. Unlike in [#writeState], one that may still move to a worker thread does not
+    /// count.
     private boolean hasWritten;
     private boolean hasPublished;
     private boolean scriptMayMove;
@@ -75,7 +76,7 @@ final class ScriptDispatcher implements ScriptCalls {
     private int clusterSlot;
 
     /// Set if writes were stopped before the script had their locks. It lasts until the script ends.
-    private @Nullable CommandException refusalOfWrites;
+    private @Nullable CommandException writeRefusalError;
 
     ScriptDispatcher(
             Dispatcher dispatcher,
@@ -86,7 +87,7 @@ final class ScriptDispatcher implements ScriptCalls {
             LongCommands longCommands,
             AtomicBoolean scriptsMayDebug,
             Access access,
-            HeldSlots held,
+            HeldSlots heldSlots,
             Router router,
             LoopHandoff handoff) {
         this.dispatcher = dispatcher;
@@ -94,10 +95,10 @@ final class ScriptDispatcher implements ScriptCalls {
         this.counters = counters;
         this.longCommands = longCommands;
         this.scriptsMayDebug = scriptsMayDebug;
-        this.finder = new CommandFinder(table, false);
+        this.commandFinder = new CommandFinder(table, false);
         this.state = state;
         this.access = access;
-        this.held = held;
+        this.heldSlots = heldSlots;
         this.router = router;
         this.handoff = handoff;
         this.session = Session.forScripts(
@@ -106,38 +107,40 @@ final class ScriptDispatcher implements ScriptCalls {
 
     /// Begins a script. Its time is measured from now on. Either the locks of its declared keys or all locks are held.
     ///
-    /// @param enoughMemory whether there is memory for writes
-    void begin(Call newScriptCall, Bounds newBounds, boolean enoughMemory) {
+    /// @param hasEnoughMemory whether there is memory for writes
+    void begin(Call newScriptCall, Bounds newBounds, boolean hasEnoughMemory) {
         scriptCall = newScriptCall;
         bounds = newBounds;
-        hasRoom = enoughMemory;
-        startedNs = timer.sinceNs();
-        restrictions = isFromMaster() ? 0 : state.restrictions();
-        refusalOfWrites = null;
-        writes.setRelease(Writes.ALLOWED);
+        hasRoom = hasEnoughMemory;
+        startedNs = timer.measurementStartNs();
+        restrictionsAtStart = isFromMaster() ? 0 : state.restrictions();
+        writeRefusalError = null;
+        writeState.setRelease(Writes.ALLOWED);
         hasWritten = false;
         hasPublished = false;
         staysWithinKeys = true;
         isPropagated = true;
         declaredSlots.clear();
-        newScriptCall.command().findKeys(newScriptCall, positions);
-        for (int i = 0; i < positions.count(); i++) {
-            declaredSlots.set(newScriptCall.at(positions.at(i)).slot());
+        newScriptCall.command().findKeys(newScriptCall, keyPositions);
+        for (int i = 0; i < keyPositions.count(); i++) {
+            declaredSlots.set(newScriptCall.at(keyPositions.positionOf(i)).slot());
         }
-        clusterSlot = positions.count() > 0 ? newScriptCall.at(positions.at(0)).slot() : -1;
-        scriptMayMove = newScriptCall.mayMove();
-        session.actFor(newScriptCall.session());
-        session.delegation().workFor(newScriptCall.session());
+        clusterSlot = keyPositions.count() > 0
+                ? newScriptCall.at(keyPositions.positionOf(0)).slot()
+                : -1;
+        scriptMayMove = newScriptCall.mayMoveToWorker();
+        session.copyContextFrom(newScriptCall.session());
+        session.delegation().chargeRepliesTo(newScriptCall.session());
         session.reply().setProtocol(2);
-        session.dependencies().writtenPosition(0);
+        session.replyDependencies().noteWrittenPosition(0);
     }
 
     private boolean isFromMaster() {
         return scriptCall != null && scriptCall.session().caller() == Caller.MASTER;
     }
 
-    void end() {
-        bounds = NO_SCRIPT; // they refer to the script or its library, which may be removed
+    void endScript() {
+        bounds = NO_SCRIPT_BOUNDS; // they refer to the script or its library, which may be removed
         session.reply().clear();
     }
 
@@ -148,7 +151,7 @@ final class ScriptDispatcher implements ScriptCalls {
 
     @Override
     public boolean tryForbidWrites() {
-        return writes.compareAndExchange(Writes.ALLOWED, Writes.FORBIDDEN) != Writes.BEGUN;
+        return writeState.compareAndExchange(Writes.ALLOWED, Writes.FORBIDDEN) != Writes.BEGUN;
     }
 
     @Override
@@ -157,23 +160,23 @@ final class ScriptDispatcher implements ScriptCalls {
     }
 
     @Override
-    public void propagate(boolean isEnabled) {
+    public void setPropagating(boolean isEnabled) {
         isPropagated = isEnabled;
     }
 
     @Override
-    public boolean staysWithinKeys() {
+    public boolean usedOnlyDeclaredKeys() {
         return staysWithinKeys;
     }
 
     @Override
-    public long startedNs() {
+    public long startedAtNs() {
         return startedNs;
     }
 
     @Override
     public long elapsedNs() {
-        return timer.now() - startedNs;
+        return timer.restartMeasurement() - startedNs;
     }
 
     @Override
@@ -188,54 +191,54 @@ final class ScriptDispatcher implements ScriptCalls {
 
     @Override
     public boolean mayRun(Slice[] arguments, int count) {
-        var command = finder.find(arguments, count);
-        if (command == Command.UNKNOWN || !command.accepts(count)) {
+        var command = commandFinder.find(arguments, count);
+        if (command == Command.UNKNOWN || !command.acceptsArgumentCount(count)) {
             throw CommandException.SCRIPT_UNKNOWN_COMMAND;
         }
-        var current = callOf(command);
+        var current = reusableCallFor(command);
         current.begin(session, command, arguments, count);
         return Authorization.mayRun(current);
     }
 
     private void runCommand(Slice[] arguments, int count) {
         session.reply().clear();
-        var command = finder.find(arguments, count);
+        var command = commandFinder.find(arguments, count);
         if (command == Command.UNKNOWN || (command.hasSubcommands() && count > 1)) {
             throw CommandException.SCRIPT_UNKNOWN_COMMAND;
         }
         boolean isExempt =
                 scriptsMayDebug.get() && command.name.equals("debug") && count > 1 && arguments[1].is("PROTOCOL");
-        var refused =
-                Admission.checkScriptCommand(command, count, bounds, restrictions, hasRoom || hasWritten, isExempt);
+        var refused = Admission.checkScriptCommand(
+                command, count, bounds, restrictionsAtStart, hasRoom || hasWritten, isExempt);
         if (refused != null) {
-            timer.refused(command);
+            timer.countRejection(command);
             throw refused;
         }
-        var current = callOf(command);
+        var current = reusableCallFor(command);
         current.begin(session, command, arguments, count);
         if (!isPropagated) {
             current.journalNothing();
         }
         var forbidden = Admission.checkPermissions(current, Authorization.Context.LUA);
         if (forbidden != null) {
-            timer.refused(command);
+            timer.countRejection(command);
             throw forbidden;
         }
-        boolean hadLock = held.holdsAny();
+        boolean hadLock = heldSlots.holdsAny();
         try {
             requireLocks(command, current);
         } finally { // the script may catch the error, and keeps the lock
-            if (!hadLock && held.holdsAny() && !isFromMaster()) {
+            if (!hadLock && heldSlots.holdsAny() && !isFromMaster()) {
                 checkAfterFirstLock();
             }
         }
-        if (command.isWrite && refusalOfWrites != null) {
-            timer.refused(command);
-            throw refusalOfWrites;
+        if (command.isWrite && writeRefusalError != null) {
+            timer.countRejection(command);
+            throw writeRefusalError;
         }
         if (command.isWrite
                 && !hasWritten
-                && writes.compareAndExchange(Writes.ALLOWED, Writes.BEGUN) == Writes.FORBIDDEN) {
+                && writeState.compareAndExchange(Writes.ALLOWED, Writes.BEGUN) == Writes.FORBIDDEN) {
             throw CommandException.error("Script killed by user");
         }
         try {
@@ -256,9 +259,9 @@ final class ScriptDispatcher implements ScriptCalls {
     /// Whoever stops writes waits only for commands that hold a lock, and a script without keys begins with none.
     private void checkAfterFirstLock() {
         if (state.is(ServingState.REPLICA)) {
-            refusalOfWrites = CommandException.READ_ONLY;
-        } else if (state.is(Admission.STOPS_CHANGES | ServingState.BETWEEN_MASTERS)) {
-            refusalOfWrites = CommandException.SCRIPT_WRITES_STOPPED;
+            writeRefusalError = CommandException.READ_ONLY;
+        } else if (state.is(Admission.CHANGES_STOPPED_MASK | ServingState.BETWEEN_MASTERS)) {
+            writeRefusalError = CommandException.SCRIPT_WRITES_STOPPED;
         }
     }
 
@@ -266,16 +269,16 @@ final class ScriptDispatcher implements ScriptCalls {
     /// declared keys.
     private void trackReads(Call read) {
         var script = scriptCall;
-        if (script != null && script.session().remembersReads()) {
+        if (script != null && script.session().tracksReadKeys()) {
             dispatcher.trackReads(read, script.session());
         }
     }
 
-    private Call callOf(Command command) {
-        var current = call;
+    private Call reusableCallFor(Command command) {
+        var current = innerCall;
         if (current == null) {
             current = dispatcher.newCall(session, command);
-            call = current;
+            innerCall = current;
         }
         return current;
     }
@@ -287,23 +290,23 @@ final class ScriptDispatcher implements ScriptCalls {
             }
             return;
         }
-        command.findKeys(current, positions);
+        command.findKeys(current, keyPositions);
         if (state.isClusterEnabled() && !isFromMaster()) {
             requireOneSlot(command, current);
         }
-        for (int i = 0; i < positions.count(); i++) {
-            var key = current.at(positions.at(i));
+        for (int i = 0; i < keyPositions.count(); i++) {
+            var key = current.at(keyPositions.positionOf(i));
             int slot = key.slot();
             requireServedHere(slot, command);
             staysWithinKeys &= declaredSlots.get(slot);
-            if (!held.holds(slot)) {
+            if (!heldSlots.holds(slot)) {
                 lockUndeclaredSlot(slot, command);
             }
             if (router.mayHaveMoved(slot)) {
                 requireKeyOnThisNode(key, command);
             }
         }
-        if (command.looksElsewhere && !state.isClusterEnabled()) {
+        if (command.usesUndeclaredKeys && !state.isClusterEnabled()) {
             lockAllSlots();
         }
     }
@@ -311,9 +314,9 @@ final class ScriptDispatcher implements ScriptCalls {
     /// A script may use several slots, but each of its commands only one. A slot migration could not repeat it
     /// otherwise.
     private void requireOneSlot(Command command, Call current) {
-        for (int i = 1; i < positions.count(); i++) {
-            if (current.at(positions.at(i)).slot()
-                    != current.at(positions.at(0)).slot()) {
+        for (int i = 1; i < keyPositions.count(); i++) {
+            if (current.at(keyPositions.positionOf(i)).slot()
+                    != current.at(keyPositions.positionOf(0)).slot()) {
                 throw CommandException.error("Command '" + command.name
                         + "' in script attempted to access keys that don't hash to the same slot");
             }
@@ -322,20 +325,20 @@ final class ScriptDispatcher implements ScriptCalls {
 
     private void lockAllSlots() {
         staysWithinKeys = false;
-        if (held.holdsAll()) {
+        if (heldSlots.holdsAll()) {
             return;
         }
         if (mayRestart()) {
             throw UndeclaredKeyException.INSTANCE;
         }
         handOffLoopBeforeWaiting();
-        if (!held.tryLockRemaining(EXTRA_LOCK_NS_MAX)) {
+        if (!heldSlots.tryLockRemaining(EXTRA_LOCK_TIMEOUT_NS)) {
             throw CommandException.SCRIPT_LACKS_LOCKS;
         }
         access.setHoldsAllLocks(true); // until the script ends
         if (state.is(ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT)) {
-            refusalOfWrites = CommandException.SCRIPT_LACKS_LOCKS;
-            throw refusalOfWrites; // another node may have the final copy of some keys
+            writeRefusalError = CommandException.SCRIPT_LACKS_LOCKS;
+            throw writeRefusalError; // another node may have the final copy of some keys
         }
     }
 
@@ -344,23 +347,23 @@ final class ScriptDispatcher implements ScriptCalls {
             throw UndeclaredKeyException.INSTANCE;
         }
         handOffLoopBeforeWaiting();
-        if (!held.tryLockOneMore(slot, EXTRA_LOCK_NS_MAX, () -> stillServes(slot, command))) {
+        if (!heldSlots.tryLockOneMore(slot, EXTRA_LOCK_TIMEOUT_NS, () -> stillServesSlot(slot, command))) {
             throw CommandException.SCRIPT_LACKS_LOCKS;
         }
     }
 
     /// Hands the event loop off if the script may have to wait for the lock of a slow command.
     private void handOffLoopBeforeWaiting() {
-        if (longCommands.any()) {
+        if (longCommands.isAnyRunning()) {
             handoff.begin();
         }
     }
 
     /// Whether this node still serves a slot that the running script has just locked. If the slot is frozen, its next
     /// owner may already have the final copy.
-    private boolean stillServes(int slot, Command command) {
+    private boolean stillServesSlot(int slot, Command command) {
         return !state.isClusterEnabled()
-                || (!state.slots().isFrozen(slot) && Route.check(slot, command, session, state) == null);
+                || (!state.slots().isFrozen(slot) && Route.checkSlot(slot, command, session, state) == null);
     }
 
     /// While a slot is moving, a script may use its declared keys, which were checked before it began, and other keys
@@ -372,7 +375,7 @@ final class ScriptDispatcher implements ScriptCalls {
         var slots = state.slots();
         boolean isHere =
                 !slots.stateOf(key.slot()).isMovingKeyByKey() || access.keys().existsIn(session.db(), key);
-        if (!isHere && Route.checkKeys(key.slot(), command, session, state, slots, 0, 1) != null) {
+        if (!isHere && Route.checkMovingKeys(key.slot(), command, session, state, slots, 0, 1) != null) {
             throw CommandException.SCRIPT_NON_LOCAL_KEY;
         }
     }
@@ -384,7 +387,7 @@ final class ScriptDispatcher implements ScriptCalls {
         }
         script.command().findKeys(script, declaredKeyPositions);
         for (int i = 0; i < declaredKeyPositions.count(); i++) {
-            if (script.at(declaredKeyPositions.at(i)).sameAs(key)) {
+            if (script.at(declaredKeyPositions.positionOf(i)).sameAs(key)) {
                 return true;
             }
         }
@@ -395,16 +398,16 @@ final class ScriptDispatcher implements ScriptCalls {
         if (!state.isClusterEnabled()) {
             return;
         }
-        if (Route.check(slot, command, session, state) != null) {
+        if (Route.checkSlot(slot, command, session, state) != null) {
             throw CommandException.SCRIPT_NON_LOCAL_KEY;
         }
-        var down = Route.checkDown(restrictions, command, state);
+        var down = Route.checkClusterDown(restrictionsAtStart, command, state);
         if (down != null) {
             throw down;
         }
         if (clusterSlot == -1) {
             clusterSlot = slot;
-        } else if (slot != clusterSlot && !bounds.flags().crossesSlots()) {
+        } else if (slot != clusterSlot && !bounds.flags().allowCrossSlotKeys()) {
             throw CommandException.SCRIPT_CROSS_SLOT;
         }
     }

@@ -13,13 +13,13 @@ final class SessionWatches {
     private final ServingState state;
     private final Watches watches;
     private final Access access;
-    private final HeldSlots held;
+    private final HeldSlots heldSlots;
 
-    SessionWatches(ServingState state, Watches watches, Access access, HeldSlots held) {
+    SessionWatches(ServingState state, Watches watches, Access access, HeldSlots heldSlots) {
         this.state = state;
         this.watches = watches;
         this.access = access;
-        this.held = held;
+        this.heldSlots = heldSlots;
     }
 
     /// Watches a key of the session's database. The key's slot is locked.
@@ -27,16 +27,16 @@ final class SessionWatches {
         var transaction = session.transaction();
         if (transaction == null) {
             transaction = new Transaction(session);
-            session.transaction(transaction);
+            session.setTransaction(transaction);
         }
         // Looked up before the key is watched: an expired key is removed now, which does not count as a change.
         long expiresAt = access.keys().expiresAt(key);
-        if (transaction.watched() == 0) {
-            transaction.mapVersion(state.slots().version());
+        if (transaction.watchedKeyCount() == 0) {
+            transaction.setWatchedMapVersion(state.slots().version());
         }
         watches.watch(transaction, session.db(), key);
         if (expiresAt >= 0) {
-            transaction.watchUntil(expiresAt);
+            transaction.noteWatchedKeyExpiry(expiresAt);
         }
     }
 
@@ -46,35 +46,36 @@ final class SessionWatches {
         if (transaction != null) {
             watches.unwatch(transaction);
             if (!transaction.isOpen()) {
-                session.transaction(null);
+                session.setTransaction(null);
             }
         }
     }
 
     /// Drops the queued commands and the watched keys of a session.
-    void discard(Session session) {
+    void discardTransaction(Session session) {
         var transaction = session.transaction();
         if (transaction != null) {
             watches.unwatch(transaction);
             transaction.release();
-            session.transaction(null);
+            session.setTransaction(null);
         }
     }
 
     /// Adds the slots of the watched keys to those that EXEC locks, so that none changes after it was checked. A
     /// transaction that changes the cluster locks none: it uses no keys, and its commands wait for all locks.
-    void addSlots(Transaction transaction) {
-        if (transaction.watched() > 0 && !transaction.changesCluster()) {
-            watches.forEachSlot(transaction, held::add);
+    void addWatchedSlots(Transaction transaction) {
+        if (transaction.watchedKeyCount() > 0 && !transaction.changesCluster()) {
+            watches.forEachWatchedSlot(transaction, heldSlots::add);
         }
     }
 
     /// Whether a watched key may have changed on another node, because its slot moves or has moved there.
     boolean hasLostWatchedKey(Transaction transaction) {
         var slots = state.slots();
-        return transaction.watched() > 0
-                && transaction.mapVersion() != slots.version()
-                && watches.isAny(transaction, (database, key) -> mayHaveChangedElsewhere(slots, database, key));
+        return transaction.watchedKeyCount() > 0
+                && transaction.watchedMapVersion() != slots.version()
+                && watches.anyWatchedKeyMatches(
+                        transaction, (database, key) -> mayHaveChangedElsewhere(slots, database, key));
     }
 
     private boolean mayHaveChangedElsewhere(SlotMap slots, int database, Slice key) {
@@ -82,6 +83,6 @@ final class SessionWatches {
         if (!slots.stateOf(slot).isMovingKeyByKey()) {
             return !slots.isOwnShard(slot);
         }
-        return !held.holds(slot) || !access.keys().existsIn(database, key);
+        return !heldSlots.holds(slot) || !access.keys().existsIn(database, key);
     }
 }

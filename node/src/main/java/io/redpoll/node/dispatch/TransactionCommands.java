@@ -34,13 +34,13 @@ public final class TransactionCommands implements Family {
     /// Replies with OK.
     void multi(Call call) {
         var session = call.session();
-        if (session.isQueueing()) {
+        if (session.isInMulti()) {
             throw MULTI_NESTED;
         }
         var transaction = session.transaction();
         if (transaction == null) {
             transaction = new Transaction(call.session());
-            session.transaction(transaction);
+            session.setTransaction(transaction);
         }
         transaction.open();
         call.reply().ok();
@@ -59,11 +59,11 @@ public final class TransactionCommands implements Family {
             try {
                 call.memory().reserveHeap(transaction.heapBytes()); // the client's charge ends if it disconnects
             } catch (CommandException tooMuch) {
-                call.control().discard(call.session());
+                call.control().discardTransaction(call.session());
                 throw CommandException.execAborted(tooMuch);
             }
         }
-        call.control().runQueued(call.session());
+        call.control().runTransaction(call.session());
     }
 
     final Command discard = runs("discard", NOSCRIPT, LOADING, STALE, FAST, ALLOW_BUSY)
@@ -73,22 +73,22 @@ public final class TransactionCommands implements Family {
 
     /// Replies with OK.
     void discard(Call call) {
-        if (!call.session().isQueueing()) {
+        if (!call.session().isInMulti()) {
             throw DISCARD_WITHOUT_MULTI;
         }
-        call.control().discard(call.session());
+        call.control().discardTransaction(call.session());
         call.reply().ok();
     }
 
     final Command watch = runs("watch key [key ...]", NOSCRIPT, LOADING, STALE, FAST, ALLOW_BUSY)
             .does("Watches keys: if one of them changes before EXEC, the transaction does nothing.")
             .since("2.2.0", "O(1) for each key")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::watch);
 
     /// Replies with OK.
     void watch(Call call) {
-        if (call.session().isQueueing()) {
+        if (call.session().isInMulti()) {
             throw WATCH_IN_MULTI;
         }
         for (int i = 1; i < call.count(); i++) {

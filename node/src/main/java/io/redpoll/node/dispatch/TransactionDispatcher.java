@@ -37,81 +37,81 @@ final class TransactionDispatcher {
     private static final int BYTES_PER_STEP = 200;
 
     /// The most elements that SCAN and similar commands look at if no count is given.
-    private static final long DEFAULT_COUNT = 10;
+    private static final long DEFAULT_SCAN_COUNT = 10;
 
     private final Dispatcher dispatcher;
     private final ServingState state;
     private final Notifications notifications;
     private final Access access;
-    private final HeldSlots held;
+    private final HeldSlots heldSlots;
     private final Router router;
     private final LoopHandoff handoff;
     private final CommandJournaller journaller;
     private final CommandTimer timer;
-    private final SessionWatches watchedKeys;
-    private final MovingKeys moving;
-    private final KeyPositions positions = new KeyPositions();
-    private final Requests queued = new Requests();
+    private final SessionWatches sessionWatches;
+    private final MovingKeys movingKeys;
+    private final KeyPositions keyPositions = new KeyPositions();
+    private final Requests queuedRequests = new Requests();
     private final MemoryReservation queueReservation = new MemoryReservation(MemoryCeiling.PROCESS);
-    private @Nullable Call call;
-    private boolean running;
+    private @Nullable Call innerCall;
+    private boolean isRunning;
 
     TransactionDispatcher(
             Dispatcher dispatcher,
             ServingState state,
             Notifications notifications,
             Access access,
-            HeldSlots held,
+            HeldSlots heldSlots,
             Router router,
             LoopHandoff handoff,
             CommandJournaller journaller,
             CommandTimer timer,
-            SessionWatches watchedKeys,
-            MovingKeys moving) {
+            SessionWatches sessionWatches,
+            MovingKeys movingKeys) {
         this.dispatcher = dispatcher;
         this.state = state;
         this.notifications = notifications;
         this.access = access;
-        this.held = held;
+        this.heldSlots = heldSlots;
         this.router = router;
         this.handoff = handoff;
         this.journaller = journaller;
         this.timer = timer;
-        this.watchedKeys = watchedKeys;
-        this.moving = moving;
+        this.sessionWatches = sessionWatches;
+        this.movingKeys = movingKeys;
     }
 
     /// Whether EXEC is in progress.
     boolean isRunning() {
-        return running;
+        return isRunning;
     }
 
     /// Queues a command that was admitted and routed to this node, and replies QUEUED.
-    void queue(Session session, Command command, Call outer, Requests requests, int request) {
+    void queueCommand(Session session, Command command, Call commandCall, Requests requests, int request) {
         var transaction = session.transaction();
         if (transaction == null) {
             return;
         }
-        if (!transaction.accepts(command)) {
+        if (!transaction.mayQueue(command)) {
             throw CommandException.error(
                     "A transaction that changes the cluster may contain only CLUSTER commands that use no keys");
         }
-        transaction.note(command, command.mayWrite(outer));
+        transaction.noteQueuedCommand(command, command.mayWrite(commandCall));
         if (requests.isInline(request)) {
-            transaction.add(ByteBufAllocator.DEFAULT, outer);
+            transaction.add(ByteBufAllocator.DEFAULT, commandCall);
         } else {
             long start = requests.startAddress(request);
             int length = (int) (requests.endAddress(request) - start);
             try (queueReservation) {
                 if (session.caller() == Caller.CLIENT
                         && !queueReservation.tryReserveNextStep(transaction.growthBytes(length))) {
-                    throw CommandException.NEEDS_TOO_MUCH;
+                    throw CommandException.NEEDS_TOO_MUCH_MEMORY;
                 }
-                transaction.add(ByteBufAllocator.DEFAULT, start, length, outer.count());
+                transaction.add(ByteBufAllocator.DEFAULT, start, length, commandCall.count());
             }
         }
-        if (command.name.equals("select") && outer.at(1).isLong()) {
-            transaction.select(Math.clamp(outer.at(1).toLong(), 0, Integer.MAX_VALUE));
+        if (command.name.equals("select") && commandCall.at(1).isLong()) {
+            transaction.noteQueuedSelect(Math.clamp(commandCall.at(1).toLong(), 0, Integer.MAX_VALUE));
         }
         session.reply().simple("QUEUED");
     }
@@ -122,47 +122,49 @@ final class TransactionDispatcher {
         if (transaction == null || !transaction.isOpen()) {
             throw CommandException.EXEC_WITHOUT_MULTI;
         }
-        if (transaction.isRefused()) {
-            watchedKeys.discard(session);
+        if (transaction.hasQueueingError()) {
+            sessionWatches.discardTransaction(session);
             throw CommandException.EXEC_ABORTED;
         }
         if (transaction.changesCluster()) {
             throw OffloadException.INSTANCE;
         }
-        boolean isMovable = session.mayMove();
+        boolean isMovable = session.mayOffload();
         if (isMovable && handoff.isStandby()) {
-            leaveLoop(transaction); // it may take longer than estimated
+            moveOffEventLoop(transaction); // it may take longer than estimated
         }
-        if (isMovable && STEPS_PER_ARGUMENT * transaction.count() > Call.STEPS_ON_LOOP_MAX) {
-            leaveLoop(transaction); // first, because it takes long to read as many commands
+        if (isMovable && STEPS_PER_ARGUMENT * transaction.commandCount() > Call.STEPS_ON_LOOP_MAX) {
+            moveOffEventLoop(transaction); // first, because it takes long to read as many commands
         }
-        if (!queued.tryClearAndReserve(transaction.count(), transaction.arguments())) {
+        if (!queuedRequests.tryClearAndReserve(transaction.commandCount(), transaction.argumentCount())) {
             if (session.caller() == Caller.CLIENT) {
-                watchedKeys.discard(session);
-                throw CommandException.execAborted(CommandException.NEEDS_TOO_MUCH);
+                sessionWatches.discardTransaction(session);
+                throw CommandException.execAborted(CommandException.NEEDS_TOO_MUCH_MEMORY);
             }
             access.requireReplicaHeap(transaction.heapBytes());
         }
         var bytes = transaction.queue();
         if (bytes != null) {
             long from = bytes.memoryAddress();
-            new RespReader(RespLimits.INTERNAL).read(from, from + bytes.writerIndex(), queued, Integer.MAX_VALUE);
+            new RespReader(RespLimits.INTERNAL)
+                    .read(from, from + bytes.writerIndex(), queuedRequests, Integer.MAX_VALUE);
         }
-        if (queued.count() != transaction.count()) {
+        if (queuedRequests.count() != transaction.commandCount()) {
             throw new IllegalStateException(
-                    "of " + transaction.count() + " queued commands " + queued.count() + " can be read");
+                    "of " + transaction.commandCount() + " queued commands " + queuedRequests.count() + " can be read");
         }
         boolean runsAgain = false;
-        running = true;
+        isRunning = true;
         try {
-            lock(session, transaction);
-            dispatcher.afterLocking();
+            lockTransactionSlots(session, transaction);
+            dispatcher.refreshTimeAfterLocking();
             long nowMs = dispatcher.nowMs();
-            if (transaction.hasWatchedKeyChanged(nowMs) || watchedKeys.hasLostWatchedKey(transaction.watcher())) {
+            if (transaction.hasWatchedKeyChanged(nowMs)
+                    || sessionWatches.hasLostWatchedKey(transaction.watchingTransaction())) {
                 session.reply().nilArray();
             } else {
-                if (isMovable && isTooSlowForLoop(session, transaction.bytes(), nowMs)) {
-                    leaveLoop(transaction);
+                if (isMovable && isTooSlowForLoop(session, transaction.queueBytes(), nowMs)) {
+                    moveOffEventLoop(transaction);
                 }
                 runLocked(session);
                 dispatcher.serveBlockedClients();
@@ -174,64 +176,65 @@ final class TransactionDispatcher {
             runsAgain = true;
             throw e;
         } finally {
-            queued.shrink();
-            running = false;
+            queuedRequests.shrink();
+            isRunning = false;
             access.setHoldsAllLocks(false);
-            held.release();
+            heldSlots.release();
             if (!runsAgain) {
-                watchedKeys.discard(session);
+                sessionWatches.discardTransaction(session);
             }
         }
     }
 
     /// Restarts a slow transaction on a worker thread or, if it needs its connection, hands the event loop off.
-    private void leaveLoop(Transaction transaction) {
+    private void moveOffEventLoop(Transaction transaction) {
         if (!transaction.needsConnection()) {
             throw OffloadException.INSTANCE;
         }
         if (handoff.isStandby()) {
-            throw Route.LATER;
+            throw Route.RETRY_LATER;
         }
         handoff.begin();
     }
 
     /// Takes the locks of all queued and watched keys, or all locks if a command uses other keys as well.
-    private void lock(Session session, Transaction transaction) {
-        held.begin();
+    private void lockTransactionSlots(Session session, Transaction transaction) {
+        heldSlots.begin();
         boolean needsAllSlots = false;
         boolean mayReplicate = false;
         @Nullable Command write = null;
         int slot = Frame.NO_SLOT;
-        for (int i = 0; i < queued.count(); i++) {
-            var command = dispatcher.commandOf(session, queued, i);
+        for (int i = 0; i < queuedRequests.count(); i++) {
+            var command = dispatcher.commandOf(session, queuedRequests, i);
             write = command.isWrite ? command : write;
-            mayReplicate |= command.has(Flag.MAY_REPLICATE) && command.mayWrite(callOf(session, command, i));
-            needsAllSlots |= command.looksElsewhere || command.group() == Group.SCRIPTING;
+            mayReplicate |= command.has(Flag.MAY_REPLICATE) && command.mayWrite(beginQueuedCall(session, command, i));
+            needsAllSlots |= command.usesUndeclaredKeys || command.group() == Group.SCRIPTING;
             if (command.hasKeys()) {
-                var queuedCall = callOf(session, command, i);
-                int first = router.addRouted(session, command, queuedCall);
-                router.requireKeysThawed(queuedCall);
+                var queuedCall = beginQueuedCall(session, command, i);
+                int first = router.addSlotsAndRoute(session, command, queuedCall);
+                router.requireKeysNotFrozen(queuedCall);
                 slot = first == Frame.NO_SLOT ? slot : first;
             } else {
                 needsAllSlots |= command.isWrite || command.isRead;
             }
         }
         if (needsAllSlots) {
-            held.holdAll();
+            heldSlots.lockAll();
             access.setHoldsAllLocks(true);
             router.requireNothingFrozen();
         } else {
-            watchedKeys.addSlots(transaction.watcher());
-            held.lockAdded();
+            sessionWatches.addWatchedSlots(transaction.watchingTransaction());
+            heldSlots.lockAdded();
         }
         if (mayReplicate && state.is(ServingState.STANDS_STILL)) {
-            throw Route.LATER; // as for a write: the thread that stops writes takes and releases each lock afterwards
+            throw Route.RETRY_LATER; // as for a write: the thread that stops writes takes and releases each lock
+            // afterwards
         }
         if (write != null) {
             router.requireStillMaster(slot, write, session);
         }
         if (slot != Frame.NO_SLOT && router.mayHaveMoved(slot)) {
-            requireKeys(session, write);
+            requireKeysOnThisNode(session, write);
         }
     }
 
@@ -239,18 +242,18 @@ final class TransactionDispatcher {
     /// transaction runs on the node that has all its keys.
     ///
     /// @param write one of the transaction's write commands; null if it has none
-    private void requireKeys(Session session, @Nullable Command write) {
-        moving.begin();
+    private void requireKeysOnThisNode(Session session, @Nullable Command write) {
+        movingKeys.begin();
         @Nullable Command last = write;
-        for (int i = 0; i < queued.count(); i++) {
-            var command = dispatcher.commandOf(session, queued, i);
+        for (int i = 0; i < queuedRequests.count(); i++) {
+            var command = dispatcher.commandOf(session, queuedRequests, i);
             if (command.usesKeys()) {
-                moving.add(callOf(session, command, i));
+                movingKeys.add(beginQueuedCall(session, command, i));
                 last = last == null ? command : last;
             }
         }
-        if (last != null && moving.slot() != Frame.NO_SLOT) {
-            router.requireKeys(moving, last, session);
+        if (last != null && movingKeys.slot() != Frame.NO_SLOT) {
+            router.requireKeysOnThisNode(movingKeys, last, session);
         }
     }
 
@@ -261,12 +264,12 @@ final class TransactionDispatcher {
     private boolean isTooSlowForLoop(Session session, int bytes, long nowMs) {
         access.begin(session.db(), nowMs);
         long steps = bytes / BYTES_PER_STEP;
-        for (int i = 0; i < queued.count() && steps <= Call.STEPS_ON_LOOP_MAX; i++) {
-            var command = dispatcher.commandOf(session, queued, i);
+        for (int i = 0; i < queuedRequests.count() && steps <= Call.STEPS_ON_LOOP_MAX; i++) {
+            var command = dispatcher.commandOf(session, queuedRequests, i);
             if (command.group() == Group.SCRIPTING) {
                 return true;
             }
-            var queuedCall = callOf(session, command, i);
+            var queuedCall = beginQueuedCall(session, command, i);
             steps += STEPS_PER_ARGUMENT * queuedCall.count() + estimateSteps(command, queuedCall);
             steps += notifications.matchingSteps(queuedCall);
         }
@@ -284,9 +287,9 @@ final class TransactionDispatcher {
                     : 0;
         }
         long steps = 0;
-        command.findKeys(queuedCall, positions);
-        for (int i = 0; i < positions.count() && steps <= Call.STEPS_ON_LOOP_MAX; i++) {
-            var key = queuedCall.at(positions.at(i));
+        command.findKeys(queuedCall, keyPositions);
+        for (int i = 0; i < keyPositions.count() && steps <= Call.STEPS_ON_LOOP_MAX; i++) {
+            var key = queuedCall.at(keyPositions.positionOf(i));
             if (!command.has(Flag.FAST) || access.keys().type(key) == Type.STRING) {
                 steps += access.keys().estimateReadWork(key);
             } else if (command.syntax().takesCount()) {
@@ -294,7 +297,9 @@ final class TransactionDispatcher {
                         * elementsVisited(command, queuedCall, access.keys().estimateReadWork(key));
             }
         }
-        return steps + repetitions(command, queuedCall) + bytesFilled(command, queuedCall) / BYTES_PER_STEP;
+        return steps
+                + stepsForRepeatedElements(command, queuedCall)
+                + zeroFilledBytesMax(command, queuedCall) / BYTES_PER_STEP;
     }
 
     /// How many of `elements` elements a command looks at. It is limited by the command's count: the argument after
@@ -305,7 +310,7 @@ final class TransactionDispatcher {
         }
         int last = queuedCall.count() - 1;
         boolean endsWithCount = command.syntax().endsWithCount();
-        long count = command.has(Flag.FAST) ? 1 : DEFAULT_COUNT;
+        long count = command.has(Flag.FAST) ? 1 : DEFAULT_SCAN_COUNT;
         for (int i = 2; i <= last; i++) {
             var argument = queuedCall.at(i);
             if (((i == last && endsWithCount) || queuedCall.at(i - 1).is("COUNT")) && argument.isLong()) {
@@ -316,7 +321,7 @@ final class TransactionDispatcher {
     }
 
     /// The work for the elements that a command like SRANDMEMBER returns because of a negative count.
-    private static long repetitions(Command command, Call queuedCall) {
+    private static long stepsForRepeatedElements(Command command, Call queuedCall) {
         boolean mayRepeat = command.isRead && command.syntax().takesCount() && queuedCall.count() > 2;
         return mayRepeat && queuedCall.at(2).isLong()
                 ? STEPS_PER_ARGUMENT * Math.clamp(-queuedCall.at(2).toLong(), 0, Integer.MAX_VALUE)
@@ -324,7 +329,7 @@ final class TransactionDispatcher {
     }
 
     /// How many bytes SETRANGE, SETBIT or BITFIELD may fill with zeros, because of a large offset.
-    private static long bytesFilled(Command command, Call queuedCall) {
+    private static long zeroFilledBytesMax(Command command, Call queuedCall) {
         boolean isBitmapCommand = command.group() == Group.BITMAP;
         if (!command.isWrite || !(isBitmapCommand || command.name.equals("setrange"))) {
             return 0;
@@ -342,30 +347,30 @@ final class TransactionDispatcher {
         return isBitmapCommand ? offset / Byte.SIZE : offset;
     }
 
-    private Call callOf(Session session, Command command, int request) {
-        var current = call;
+    private Call beginQueuedCall(Session session, Command command, int request) {
+        var current = innerCall;
         if (current == null) {
             current = dispatcher.newCall(session, command);
-            call = current;
+            innerCall = current;
         }
-        current.begin(session, command, queued, request);
+        current.begin(session, command, queuedRequests, request);
         return current;
     }
 
     private void runLocked(Session session) {
         int replyStart = session.reply().size();
         int refusals = session.replyLimit().refusalCount();
-        session.reply().array(queued.count());
+        session.reply().array(queuedRequests.count());
         dispatcher.beginGroup();
-        long entered = timer.enter();
-        long beganNs = timer.sinceNs();
+        long entered = timer.enterNested();
+        long beganNs = timer.measurementStartNs();
         try {
-            for (int i = 0; i < queued.count(); i++) {
-                long elapsedNs = timer.sinceNs() - beganNs;
+            for (int i = 0; i < queuedRequests.count(); i++) {
+                long elapsedNs = timer.measurementStartNs() - beganNs;
                 if (elapsedNs > LoopLimits.TRANSACTION_NS_MAX) {
                     handoff.begin();
                 }
-                runOne(session, i, elapsedNs);
+                runQueuedCommand(session, i, elapsedNs);
                 if (session.replyLimit().refusalCount() != refusals) {
                     session.reply().truncate(replyStart); // the client is closed, but all its commands must run
                 }
@@ -374,18 +379,18 @@ final class TransactionDispatcher {
                 session.delegation().client().connection().close(); // it is still open if only the process had no room
             }
         } finally {
-            timer.leave(entered, call);
+            timer.leaveNested(entered, innerCall);
             long position = journaller.endGroup();
             if (position > 0) {
-                session.dependencies().writtenPosition(position);
+                session.replyDependencies().noteWrittenPosition(position);
             }
         }
     }
 
-    private void runOne(Session session, int index, long elapsedNs) {
-        var command = dispatcher.commandOf(session, queued, index);
-        timer.next(command, call);
-        var current = callOf(session, command, index);
+    private void runQueuedCommand(Session session, int index, long elapsedNs) {
+        var command = dispatcher.commandOf(session, queuedRequests, index);
+        timer.beforeCommand(command, innerCall);
+        var current = beginQueuedCall(session, command, index);
         int replyStart = session.reply().size();
         boolean failed = false;
         try {
@@ -396,11 +401,11 @@ final class TransactionDispatcher {
             if (elapsedNs > CLUSTER_CHANGES_NS_MAX && command.has(Flag.CHANGES_CLUSTER)) {
                 throw CommandException.error("skipped, because the transaction has waited too long for other nodes");
             }
-            dispatcher.runQueued(session, command, current, queued, index);
+            dispatcher.runQueued(session, command, current, queuedRequests, index);
         } catch (CommandException e) {
-            failed = dispatcher.refuse(session, command, replyStart, e);
+            failed = dispatcher.replyWithError(session, command, replyStart, e);
         }
-        long bytes = queued.endAddress(index) - queued.startAddress(index);
-        timer.ran(command, current, bytes, session.reply().size() - replyStart, failed);
+        long bytes = queuedRequests.endAddress(index) - queuedRequests.startAddress(index);
+        timer.afterCommand(command, current, bytes, session.reply().size() - replyStart, failed);
     }
 }

@@ -30,10 +30,10 @@ final class Workers implements Offloader, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Workers.class.getName());
 
     /// How many commands run at once; others wait.
-    private static final int COUNT = 4;
+    private static final int THREAD_COUNT = 4;
 
     /// The limits for queued commands whose clients have left, and which therefore count towards no other limit.
-    private static final int ABANDONED_MAX = 64;
+    private static final int ABANDONED_TASKS_MAX = 64;
 
     private static final int ABANDONED_BYTES_MAX = 8 << 20;
 
@@ -45,28 +45,28 @@ final class Workers implements Offloader, AutoCloseable {
     private final LongCommands longCommands;
     private final AtomicLong undeliveredBytes = new AtomicLong();
     private final ThreadLocal<OffloadedSession> offloadedSessions;
-    private final BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
-    private final ExecutorService threads = new ThreadPoolExecutor(
-            COUNT,
-            COUNT,
+    private final BlockingQueue<Runnable> queuedTasks = new LinkedBlockingQueue<>();
+    private final ExecutorService workerExecutor = new ThreadPoolExecutor(
+            THREAD_COUNT,
+            THREAD_COUNT,
             0,
             TimeUnit.SECONDS,
-            waiting,
+            queuedTasks,
             Thread.ofPlatform().name("worker-", 0).daemon().factory());
 
     /// Serves blocked clients whose commands are slow. They do not queue behind other commands.
-    private final ExecutorService waker = Executors.newSingleThreadExecutor(
+    private final ExecutorService wakerExecutor = Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("waker").daemon().factory());
 
     private final AtomicBoolean isWakerScheduled = new AtomicBoolean();
     private final KeyWaits waits;
 
-    /// @param dispatchers creates the dispatcher of a thread
-    Workers(KeyWaits waits, LongCommands longCommands, Supplier<Dispatcher> dispatchers) {
+    /// @param dispatcherFactory creates the dispatcher of a thread
+    Workers(KeyWaits waits, LongCommands longCommands, Supplier<Dispatcher> dispatcherFactory) {
         this.waits = waits;
         this.longCommands = longCommands;
-        this.offloadedSessions = ThreadLocal.withInitial(() -> new OffloadedSession(dispatchers.get()));
-        longCommands.whenOverdue(this::refuseWaiting);
+        this.offloadedSessions = ThreadLocal.withInitial(() -> new OffloadedSession(dispatcherFactory.get()));
+        longCommands.setOverdueListener(this::refuseQueuedIfAllOverdue);
     }
 
     @Override
@@ -76,30 +76,30 @@ final class Workers implements Offloader, AutoCloseable {
         int arguments = call.count();
         var request = call.takeRequest();
         var control = call.control();
-        Runnable atEnd = session.isQueueing() ? () -> control.discard(session) : () -> {};
+        Runnable atEnd = session.isInMulti() ? () -> control.discardTransaction(session) : () -> {};
         int keptBytes = Objects.requireNonNullElse(request.unwrap(), request).capacity(); // a slice keeps its buffer
         var pending = new PendingCommand(session, from, keptBytes, atEnd);
-        session.await(pending);
-        threads.execute(new Task(call.command(), client, request, arguments, pending));
-        refuseWaiting();
+        session.beginWait(pending);
+        workerExecutor.execute(new Task(call.command(), client, request, arguments, pending));
+        refuseQueuedIfAllOverdue();
     }
 
     @Override
-    public void serve(KeyWaits.Queue queue) {
-        queue.isSlow = true;
+    public void serveBlockedClients(KeyWaits.Queue queue) {
+        queue.needsWorker = true;
         if (!isWakerScheduled.getAndSet(true)) {
-            waker.execute(this::serveSlowQueues);
+            wakerExecutor.execute(this::serveSlowQueues);
         }
     }
 
     private void serveSlowQueues() {
         isWakerScheduled.set(false);
-        for (var queue : waits.queues(-1)) {
-            if (queue.isSlow) {
-                queue.isSlow = false;
+        for (var queue : waits.queuesOfDb(-1)) {
+            if (queue.needsWorker) {
+                queue.needsWorker = false;
                 var longCommand = longCommands.begin(false);
                 try {
-                    offloadedSessions.get().serve(queue);
+                    offloadedSessions.get().serveBlockedClients(queue);
                 } finally {
                     longCommand.end();
                 }
@@ -108,24 +108,24 @@ final class Workers implements Offloader, AutoCloseable {
     }
 
     /// Replies BUSY to the queued commands if all worker threads are occupied by scripts that take too long.
-    private void refuseWaiting() {
-        if (longCommands.overdueCount() >= COUNT) {
+    private void refuseQueuedIfAllOverdue() {
+        if (longCommands.overdueCount() >= THREAD_COUNT) {
             var refused = new ArrayList<Runnable>();
-            waiting.drainTo(refused);
-            refused.forEach(task -> ((Task) task).refuse());
+            queuedTasks.drainTo(refused);
+            refused.forEach(task -> ((Task) task).refuseAsBusy());
         }
     }
 
     /// Called when a client has left. Its command still runs, unless too many such commands wait.
-    private void limitAbandoned() {
+    private void limitAbandonedTasks() {
         int count = 0;
         long bytes = 0;
-        for (var next : waiting) {
-            if (next instanceof Task task && task.pending.isCancelled) {
-                boolean isTooMuch = ++count > ABANDONED_MAX || bytes > ABANDONED_BYTES_MAX;
-                bytes += task.bytes;
-                if (isTooMuch && waiting.remove(task)) {
-                    task.refuse();
+        for (var next : queuedTasks) {
+            if (next instanceof Task task && task.pendingCommand.isCancelled) {
+                boolean isTooMuch = ++count > ABANDONED_TASKS_MAX || bytes > ABANDONED_BYTES_MAX;
+                bytes += task.clientBytes;
+                if (isTooMuch && queuedTasks.remove(task)) {
+                    task.refuseAsBusy();
                 }
             }
         }
@@ -136,45 +136,50 @@ final class Workers implements Offloader, AutoCloseable {
         private final Command command;
         private final OffloadedSession.Client client;
         private final ByteBuf request;
-        private final int arguments;
-        private final PendingCommand pending;
-        private final long bytes;
+        private final int argumentCount;
+        private final PendingCommand pendingCommand;
+        private final long clientBytes;
 
-        Task(Command command, OffloadedSession.Client client, ByteBuf request, int arguments, PendingCommand pending) {
+        Task(
+                Command command,
+                OffloadedSession.Client client,
+                ByteBuf request,
+                int argumentCount,
+                PendingCommand pendingCommand) {
             this.command = command;
             this.client = client;
             this.request = request;
-            this.arguments = arguments;
-            this.pending = pending;
-            this.bytes = ClientBudget.of(pending.session);
+            this.argumentCount = argumentCount;
+            this.pendingCommand = pendingCommand;
+            this.clientBytes = ClientBudget.of(pendingCommand.session);
         }
 
         @Override
         public void run() {
-            awaitDelivery();
-            var longCommand = longCommands.begin(command.looksElsewhere);
+            awaitReplyDelivery();
+            var longCommand = longCommands.begin(command.usesUndeclaredKeys);
             OffloadedSession.Reply reply = null;
             try {
                 var offloaded = offloadedSessions.get();
-                pending.offloaded = offloaded;
-                reply = offloaded.run(client, pending, request, arguments);
+                pendingCommand.offloaded = offloaded;
+                reply = offloaded.run(client, pendingCommand, request, argumentCount);
             } catch (CommandException refused) {
-                pending.failure = refused;
+                pendingCommand.failure = refused;
             } catch (RuntimeException | AssertionError e) {
                 LOG.log(Level.SEVERE, "Command " + command + " failed because of a bug in Redpoll", e);
             } finally {
-                pending.offloaded = null;
+                pendingCommand.offloaded = null;
                 longCommand.end();
                 end(reply);
             }
         }
 
-        void refuse() {
+        void refuseAsBusy() {
             var copy = client.transaction();
             if (copy != null) {
                 copy.release();
             }
-            pending.failure = command.name.equals("exec")
+            pendingCommand.failure = command.name.equals("exec")
                     ? CommandException.execAborted(CommandException.BUSY)
                     : CommandException.BUSY;
             end(null);
@@ -182,34 +187,34 @@ final class Workers implements Offloader, AutoCloseable {
 
         private void end(OffloadedSession.@Nullable Reply reply) {
             request.release();
-            deliver(reply, pending);
+            deliverReply(reply, pendingCommand);
         }
     }
 
     /// A reply counts towards the limits of its client only when it has reached the event loop, which may be busy.
-    private void awaitDelivery() {
+    private void awaitReplyDelivery() {
         while (undeliveredBytes.get() > UNDELIVERED_BYTES_MAX
                 && MemoryCeiling.PROCESS.isNearCeiling()
-                && !threads.isShutdown()) {
+                && !workerExecutor.isShutdown()) {
             LockSupport.parkNanos(DELIVERY_POLL_NS);
         }
     }
 
     /// @param reply null if the command did not run, or failed because of a bug in the server
-    private void deliver(OffloadedSession.@Nullable Reply reply, PendingCommand pending) {
+    private void deliverReply(OffloadedSession.@Nullable Reply reply, PendingCommand pending) {
         int bytes = reply == null || reply.bytes() == null ? 0 : reply.bytes().capacity();
         undeliveredBytes.addAndGet(bytes);
         try {
             pending.session.connection().execute(() -> {
                 undeliveredBytes.addAndGet(-bytes);
-                pending.end(reply);
+                pending.completeWithReply(reply);
             });
         } catch (RejectedExecutionException closed) {
-            release(reply); // the node is shutting down
+            releaseReply(reply); // the node is shutting down
         }
     }
 
-    private static void release(OffloadedSession.@Nullable Reply reply) {
+    private static void releaseReply(OffloadedSession.@Nullable Reply reply) {
         if (reply != null) {
             reply.release();
         }
@@ -220,7 +225,7 @@ final class Workers implements Offloader, AutoCloseable {
         private final Session session;
         private final ClientLoop loop;
         private final int requestBytes;
-        private final Runnable atEnd;
+        private final Runnable beforeResume;
 
         /// The worker's session, which builds the reply; null unless the command is running.
         private volatile @Nullable OffloadedSession offloaded;
@@ -234,18 +239,18 @@ final class Workers implements Offloader, AutoCloseable {
         private boolean isBlocked;
 
         /// The error with which the command must end if it blocks; null if there is none.
-        private volatile @Nullable CommandException interruption;
+        private volatile @Nullable CommandException errorIfBlocked;
 
-        /// @param atEnd completes the command before its session continues
-        PendingCommand(Session session, ClientLoop loop, int requestBytes, Runnable atEnd) {
+        /// @param beforeResume completes the command before its session continues
+        PendingCommand(Session session, ClientLoop loop, int requestBytes, Runnable beforeResume) {
             this.session = session;
             this.loop = loop;
             this.requestBytes = requestBytes;
-            this.atEnd = atEnd;
+            this.beforeResume = beforeResume;
         }
 
         @Override
-        public long bytes() {
+        public long retainedBytes() {
             var workerSession = offloaded;
             return requestBytes + (workerSession == null ? 0L : workerSession.replyBytes());
         }
@@ -253,14 +258,14 @@ final class Workers implements Offloader, AutoCloseable {
         @Override
         public void cancel() {
             isCancelled = true;
-            limitAbandoned();
+            limitAbandonedTasks();
         }
 
         /// A command that is running cannot be ended. If the node's role has changed, it must not block afterwards.
         @Override
         public boolean unblock(@Nullable CommandException error) {
-            if (error == CommandException.UNBLOCKED) {
-                interruption = error;
+            if (error == CommandException.UNBLOCKED_BY_ROLE_CHANGE) {
+                errorIfBlocked = error;
             }
             return false;
         }
@@ -271,12 +276,12 @@ final class Workers implements Offloader, AutoCloseable {
         }
 
         @Override
-        public boolean continueWith(KeyWait wait) {
+        public boolean blockClientOn(KeyWait wait) {
             isBlocked = !isCancelled;
             if (isBlocked) {
-                session.awaitNext(wait);
+                session.replaceWait(wait);
                 session.connection().resume(); // which closes it if its input has ended
-                var error = interruption;
+                var error = errorIfBlocked;
                 if (error != null) {
                     wait.unblock(error);
                 }
@@ -284,34 +289,35 @@ final class Workers implements Offloader, AutoCloseable {
             return isBlocked;
         }
 
-        void end(OffloadedSession.@Nullable Reply reply) {
+        void completeWithReply(OffloadedSession.@Nullable Reply reply) {
             if (isBlocked
                     && reply != null
-                    && reply.position() > session.dependencies().writtenPosition()) {
-                session.dependencies().writtenPosition(reply.position()); // XREADGROUP has created its consumer
+                    && reply.writtenPosition() > session.replyDependencies().writtenPosition()) {
+                session.replyDependencies()
+                        .noteWrittenPosition(reply.writtenPosition()); // XREADGROUP has created its consumer
             }
             if (isCancelled || isBlocked) {
-                release(reply);
+                releaseReply(reply);
                 return;
             }
             if (reply == null) {
-                if (!session.isWaitMuted()) {
-                    session.reply().error(failure.wire());
+                if (!session.isWaitingReplyMuted()) {
+                    session.reply().error(failure.wireBytes());
                 }
             } else {
-                if (session.isWaitMuted()) {
+                if (session.isWaitingReplyMuted()) {
                     reply.release();
                 } else if (reply.bytes() != null) {
-                    session.dependencies().sawData(reply.masterPeriod());
+                    session.replyDependencies().noteDataRead(reply.masterPeriod());
                     session.reply().append(reply.bytes());
                 }
-                session.db(reply.db());
-                session.options().readonly(reply.isReadonly());
-                if (reply.position() > 0) {
-                    session.dependencies().writtenPosition(reply.position());
+                session.selectDb(reply.db());
+                session.options().setReadonly(reply.isReadonly());
+                if (reply.writtenPosition() > 0) {
+                    session.replyDependencies().noteWrittenPosition(reply.writtenPosition());
                 }
             }
-            atEnd.run();
+            beforeResume.run();
             session.wake();
         }
     }
@@ -319,9 +325,9 @@ final class Workers implements Offloader, AutoCloseable {
     /// Stops the threads, and waits until no command uses the data any more.
     @Override
     public void close() {
-        threads.shutdownNow();
-        waker.shutdownNow();
-        threads.close();
-        waker.close();
+        workerExecutor.shutdownNow();
+        wakerExecutor.shutdownNow();
+        workerExecutor.close();
+        wakerExecutor.close();
     }
 }

@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 /// An error reply to the client, with the exact text that is sent. All such errors are defined in this file.
 ///
 /// Handlers and admission checks throw it before anything was changed. The dispatcher catches it in one place and
-/// replies with [#wire()]. It has no stack trace, so errors with a fixed text are constants.
+/// replies with [#wireBytes()]. It has no stack trace, so errors with a fixed text are constants.
 @SuppressWarnings("StaticAssignmentOfThrowable") // without a stack trace, one instance is enough
 public final class CommandException extends RuntimeException {
     /// A command failed because of a bug in the server.
@@ -21,7 +21,7 @@ public final class CommandException extends RuntimeException {
 
     public static final CommandException SYNTAX = error("syntax error");
     public static final CommandException NOT_AN_INTEGER = error("value is not an integer or out of range");
-    public static final CommandException NOT_AN_INT =
+    public static final CommandException OUT_OF_INT32_RANGE =
             error("value is out of range, value must between -2147483648 and 2147483647");
     public static final CommandException NOT_A_FLOAT = error("value is not a valid float");
     public static final CommandException HASH_VALUE_NOT_AN_INTEGER = error("hash value is not an integer");
@@ -32,7 +32,7 @@ public final class CommandException extends RuntimeException {
             error("Parameter `numFields` should be greater than 0");
     public static final CommandException NUMFIELDS_NOT_POSITIVE = error("Number of fields must be a positive integer");
     public static final CommandException NUMFIELDS_TO_SET_NOT_POSITIVE = error("invalid number of fields");
-    public static final CommandException NUMFIELDS_NOT_ARGUMENTS =
+    public static final CommandException NUMFIELDS_MISMATCH =
             error("The `numfields` parameter must match the number of arguments");
     public static final CommandException NEGATIVE_EXPIRE = error("invalid expire time, must be >= 0");
     public static final CommandException MISSING_EXPIRE = error("missing expire time");
@@ -40,32 +40,32 @@ public final class CommandException extends RuntimeException {
             error("Only one of FXX or FNX arguments can be specified");
     public static final CommandException SEVERAL_FIELD_EXPIRIES =
             error("Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified");
-    public static final CommandException NOT_A_RANGE = error("min or max is not a float");
+    public static final CommandException INVALID_SCORE_RANGE = error("min or max is not a float");
     public static final CommandException NOT_A_LEX_RANGE = error("min or max not valid string range item");
-    public static final CommandException LIMIT_WITHOUT_RANGE =
+    public static final CommandException LIMIT_NEEDS_BYSCORE_OR_BYLEX =
             error("syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
-    public static final CommandException SCORES_BY_LEX =
+    public static final CommandException WITHSCORES_WITH_BYLEX =
             error("syntax error, WITHSCORES not supported in combination with BYLEX");
     public static final CommandException NX_AND_XX = error("XX and NX options at the same time are not compatible");
-    public static final CommandException GT_LT_NX =
+    public static final CommandException GT_LT_NX_CONFLICT =
             error("GT, LT, and/or NX options at the same time are not compatible");
-    public static final CommandException INCR_SINGLE_PAIR =
+    public static final CommandException INCR_NEEDS_SINGLE_PAIR =
             error("INCR option supports a single increment-element pair");
     public static final CommandException RESULT_NOT_A_NUMBER = error("resulting score is not a number (NaN)");
     public static final CommandException NOT_A_WEIGHT = error("weight value is not a float");
     public static final CommandException COUNT_NOT_POSITIVE = error("count should be greater than 0");
     public static final CommandException UNKNOWN_UNIT = error("unsupported unit provided. please use M, KM, FT, MI");
-    public static final CommandException NO_SUCH_PLACE = error("could not decode requested zset member");
-    public static final CommandException NO_RADIUS = error("need numeric radius");
+    public static final CommandException NO_SUCH_GEO_MEMBER = error("could not decode requested zset member");
+    public static final CommandException RADIUS_NOT_A_NUMBER = error("need numeric radius");
     public static final CommandException NEGATIVE_RADIUS = error("radius cannot be negative");
-    public static final CommandException NO_WIDTH = error("need numeric width");
-    public static final CommandException NO_HEIGHT = error("need numeric height");
+    public static final CommandException WIDTH_NOT_A_NUMBER = error("need numeric width");
+    public static final CommandException HEIGHT_NOT_A_NUMBER = error("need numeric height");
     public static final CommandException NEGATIVE_BOX = error("height or width cannot be negative");
     public static final CommandException INVALID_VERTICES = error("invalid number of vertices");
     public static final CommandException TOO_FEW_VERTICES = error("GEOSEARCH BYPOLYGON must have at least 3 vertices");
     public static final CommandException TOO_MANY_VERTICES =
             error("GEOSEARCH BYPOLYGON must have at most 1000 vertices");
-    public static final CommandException GEO_COUNT = error("COUNT must be > 0");
+    public static final CommandException GEO_COUNT_NOT_POSITIVE = error("COUNT must be > 0");
     public static final CommandException ANY_WITHOUT_COUNT = error("the ANY argument requires COUNT argument");
     public static final CommandException OVERFLOW = error("increment or decrement would overflow");
     public static final CommandException NAN_OR_INFINITY = error("increment would produce NaN or Infinity");
@@ -80,7 +80,7 @@ public final class CommandException extends RuntimeException {
             error("Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.");
     public static final CommandException INVALID_CONDITION =
             error("Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
-    public static final CommandException DIGEST_LENGTH = error("must be exactly 16 hexadecimal characters");
+    public static final CommandException INVALID_DIGEST_LENGTH = error("must be exactly 16 hexadecimal characters");
     public static final CommandException NOT_A_HYPERLOGLOG =
             new CommandException("WRONGTYPE Key is not a valid HyperLogLog string value.");
     public static final CommandException CORRUPTED_HYPERLOGLOG =
@@ -91,9 +91,9 @@ public final class CommandException extends RuntimeException {
             new CommandException("OOM the memory limit of the server allows no further database");
     public static final CommandException NO_SUCH_KEY = error("no such key");
     public static final CommandException SAME_OBJECT = error("source and destination objects are the same");
-    public static final CommandException USES_ARE_COUNTED = error(
+    public static final CommandException LFU_POLICY_SELECTED = error(
             "An LFU maxmemory policy is selected, idle time not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.");
-    public static final CommandException USES_ARE_NOT_COUNTED = error(
+    public static final CommandException LFU_POLICY_NOT_SELECTED = error(
             "An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.");
     public static final CommandException SCORES_NOT_DOUBLE = error("One or more scores can't be converted into double");
     public static final CommandException INVALID_TTL = error("Invalid TTL value, must be >= 0");
@@ -108,7 +108,7 @@ public final class CommandException extends RuntimeException {
             error("string exceeds maximum allowed size (proto-max-bulk-len)");
     public static final CommandException REPLY_TOO_LONG = error("the reply is longer than 2 GB");
     public static final CommandException NUMKEYS_NOT_POSITIVE = error("numkeys should be greater than 0");
-    public static final CommandException NOT_A_COUNT =
+    public static final CommandException COUNT_OUT_OF_RANGE =
             error("value is out of range, value must between -9223372036854775807 and 9223372036854775807");
     public static final CommandException LIMIT_NEGATIVE = error("LIMIT can't be negative");
     public static final CommandException INVALID_STREAM_ID =
@@ -116,32 +116,32 @@ public final class CommandException extends RuntimeException {
     public static final CommandException INVALID_INTERVAL_START = error("invalid start ID for the interval");
     public static final CommandException INVALID_INTERVAL_END = error("invalid end ID for the interval");
     public static final CommandException STREAM_ID_ZERO = error("The ID specified in XADD must be greater than 0-0");
-    public static final CommandException STREAM_ID_NOT_NEXT =
+    public static final CommandException STREAM_ID_TOO_SMALL =
             error("The ID specified in XADD is equal or smaller than the target stream top item");
     public static final CommandException STREAM_IDS_EXHAUSTED =
             error("The stream has exhausted the last possible ID, unable to add more items");
     public static final CommandException ELEMENTS_TOO_LARGE = error("Elements are too large to be stored");
     public static final CommandException NEGATIVE_MAXLEN = error("The MAXLEN argument must be >= 0.");
-    public static final CommandException NEGATIVE_LIMIT = error("The LIMIT argument must be >= 0.");
+    public static final CommandException NEGATIVE_TRIM_LIMIT = error("The LIMIT argument must be >= 0.");
     public static final CommandException MAXLEN_AND_MINID =
             error("syntax error, MAXLEN and MINID options at the same time are not compatible");
     public static final CommandException LIMIT_WITHOUT_TRIMMING =
             error("syntax error, LIMIT cannot be used without specifying a trimming strategy");
     public static final CommandException LIMIT_NOT_APPROXIMATE =
             error("syntax error, LIMIT cannot be used without the special ~ option");
-    public static final CommandException NO_TRIMMING =
+    public static final CommandException MISSING_TRIM_STRATEGY =
             error("syntax error, XTRIM must be called with a trimming strategy");
     public static final CommandException NUMIDS_NOT_POSITIVE = error("Number of IDs must be a positive integer");
-    public static final CommandException NUMIDS_NOT_ARGUMENTS =
+    public static final CommandException NUMIDS_MISMATCH =
             error("The `numids` parameter must match the number of arguments");
     public static final CommandException NEGATIVE_ENTRIES_ADDED = error("entries_added must be positive");
-    public static final CommandException SETID_BEFORE_DELETED =
+    public static final CommandException SETID_BELOW_GIVEN_DELETED_ID =
             error("The ID specified in XSETID is smaller than the provided max_deleted_entry_id");
-    public static final CommandException SETID_BEFORE_PRESENT_DELETED =
+    public static final CommandException SETID_BELOW_STORED_DELETED_ID =
             error("The ID specified in XSETID is smaller than current max_deleted_entry_id");
-    public static final CommandException SETID_BEFORE_LAST =
+    public static final CommandException SETID_BELOW_LAST_ID =
             error("The ID specified in XSETID is smaller than the target stream top item");
-    public static final CommandException SETID_ADDED_TOO_FEW =
+    public static final CommandException ENTRIES_ADDED_TOO_SMALL =
             error("The entries_added specified in XSETID is smaller than the target stream length");
     public static final CommandException GROUP_WITHOUT_XREADGROUP =
             error("The GROUP option is only supported by XREADGROUP. You called XREAD instead.");
@@ -181,13 +181,13 @@ public final class CommandException extends RuntimeException {
             "WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured to be writable (which is not the default) writes to replicas are just local and are not propagated.");
     public static final CommandException WAITAOF_ON_REPLICA = error(
             "WAITAOF cannot be used with replica instances. Please also note that writes to replicas are just local and are not propagated.");
-    public static final CommandException WAITAOF_WITHOUT_FILE =
+    public static final CommandException WAITAOF_WITHOUT_APPENDONLY =
             error("WAITAOF cannot be used when numlocal is set but appendonly is disabled.");
     public static final CommandException NEGATIVE_TIMEOUT = error("timeout is negative");
     public static final CommandException TIMEOUT_NOT_AN_INTEGER = error("timeout is not an integer or out of range");
     public static final CommandException TIMEOUT_OUT_OF_RANGE = error("timeout is out of range");
     public static final CommandException TIMEOUT_NOT_A_FLOAT = error("timeout is not a float or out of range");
-    public static final CommandException UNBLOCKED = new CommandException(
+    public static final CommandException UNBLOCKED_BY_ROLE_CHANGE = new CommandException(
             "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)");
     public static final CommandException UNBLOCKED_BY_CLIENT =
             new CommandException("UNBLOCKED client unblocked via CLIENT UNBLOCK");
@@ -206,13 +206,14 @@ public final class CommandException extends RuntimeException {
     public static final CommandException REPLY_ABOVE_LIMIT =
             error("the reply is longer than the client's output buffer limit");
 
-    public static final CommandException TEXT_TOO_LONG = error("argument is too long for this command");
-    public static final CommandException TEXTS_TOO_LONG = error("the arguments are too long together for this command");
+    public static final CommandException ARGUMENT_TOO_LONG = error("argument is too long for this command");
+    public static final CommandException ARGUMENTS_TOO_LONG_IN_TOTAL =
+            error("the arguments are too long together for this command");
 
-    public static final CommandException CLIENT_HOLDS_TOO_MUCH =
+    public static final CommandException CLIENT_HOLDS_TOO_MUCH_MEMORY =
             new CommandException("OOM command not allowed when clients hold too much memory and this one holds most");
 
-    public static final CommandException NEEDS_TOO_MUCH =
+    public static final CommandException NEEDS_TOO_MUCH_MEMORY =
             new CommandException("OOM the command needs more memory for its work than clients may take");
 
     public static final CommandException READ_ONLY =
@@ -221,8 +222,9 @@ public final class CommandException extends RuntimeException {
             new CommandException("LOADING Redis is loading the dataset in memory");
     public static final CommandException NO_MASTER_LINK =
             new CommandException("NOMASTERLINK Can't SYNC while not connected with my master");
-    public static final CommandException FAILOVER_TO_MASTER = error("PSYNC FAILOVER can't be sent to a master.");
-    public static final CommandException FAILOVER_OF_OTHER = error("PSYNC FAILOVER replid must match my replid.");
+    public static final CommandException FAILOVER_SENT_TO_MASTER = error("PSYNC FAILOVER can't be sent to a master.");
+    public static final CommandException FAILOVER_REPLID_MISMATCH =
+            error("PSYNC FAILOVER replid must match my replid.");
     public static final CommandException NOT_ZERO_OR_ONE = error("value is out of range, value must between 0 and 1");
     public static final CommandException MASTER_DOWN =
             new CommandException("MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.");
@@ -234,7 +236,7 @@ public final class CommandException extends RuntimeException {
             new CommandException("OOM the script was stopped because the server is at its memory limit");
     public static final CommandException NO_SCRIPT =
             new CommandException("NOSCRIPT No matching script. Please use EVAL.");
-    public static final CommandException NO_SCRIPT_RUNS =
+    public static final CommandException NO_SCRIPT_RUNNING =
             new CommandException("NOTBUSY No scripts in execution right now.");
     public static final CommandException UNKILLABLE = new CommandException(
             "UNKILLABLE Sorry the script already executed write commands against the dataset. You can either wait the"
@@ -242,14 +244,15 @@ public final class CommandException extends RuntimeException {
     public static final CommandException SCRIPT_UNKNOWN_COMMAND = error("Unknown Redis command called from script");
     public static final CommandException SCRIPT_WRONG_ARITY =
             error("Wrong number of args calling Redis command from script");
-    public static final CommandException NOT_FROM_SCRIPT = error("This Redis command is not allowed from script");
+    public static final CommandException NOT_ALLOWED_IN_SCRIPT = error("This Redis command is not allowed from script");
     public static final CommandException WRITE_FROM_READ_ONLY_SCRIPT =
             error("Write commands are not allowed from read-only scripts.");
     public static final CommandException SCRIPT_NOT_ON_CLUSTER =
             error("Can not run script on cluster, 'no-cluster' flag is set.");
     public static final CommandException SCRIPT_WITH_WRITE_FLAG =
             error("Can not execute a script with write flag using *_ro command.");
-    public static final CommandException SCRIPT_ON_STALE = error("Can not execute the command on a stale replica");
+    public static final CommandException SCRIPT_ON_STALE_REPLICA =
+            error("Can not execute the command on a stale replica");
     public static final CommandException SCRIPT_NON_LOCAL_KEY =
             error("Script attempted to access a non local key in a cluster node");
     public static final CommandException SCRIPT_CROSS_SLOT =
@@ -270,7 +273,7 @@ public final class CommandException extends RuntimeException {
                     + " Please check the Redis logs for details about the RDB error.");
     public static final CommandException DISK_FULL =
             new CommandException("MISCONF Errors writing to the AOF file: No space left on device");
-    public static final CommandException NO_SHUTDOWN = error("No shutdown in progress.");
+    public static final CommandException NO_SHUTDOWN_IN_PROGRESS = error("No shutdown in progress.");
     public static final CommandException SAVE_IN_PROGRESS = error("Background save already in progress");
     public static final CommandException SNAPSHOT_IN_PROGRESS =
             error("Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE in order to"
@@ -280,7 +283,8 @@ public final class CommandException extends RuntimeException {
             new CommandException("WRONGPASS invalid username-password pair or user is disabled.");
     public static final CommandException NO_PASSWORD_SET = error(
             "AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?");
-    public static final CommandException NO_PROTOCOL = new CommandException("NOPROTO unsupported protocol version");
+    public static final CommandException UNSUPPORTED_PROTOCOL =
+            new CommandException("NOPROTO unsupported protocol version");
     public static final CommandException HELLO_WITHOUT_AUTH = new CommandException(
             "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time");
     public static final CommandException NO_QUORUM =
@@ -294,8 +298,8 @@ public final class CommandException extends RuntimeException {
     public static final CommandException EXEC_WITHOUT_MULTI = error("EXEC without MULTI");
     public static final CommandException DISCARD_WITHOUT_MULTI = error("DISCARD without MULTI");
     public static final CommandException WATCH_IN_MULTI = error("WATCH inside MULTI is not allowed");
-    public static final CommandException NOT_IN_MULTI = error("Command not allowed inside a transaction");
-    public static final CommandException MONITOR_ON_KEYS = error("Replica can't interact with the keyspace");
+    public static final CommandException NOT_ALLOWED_IN_MULTI = error("Command not allowed inside a transaction");
+    public static final CommandException MONITOR_ACCESSES_KEYS = error("Replica can't interact with the keyspace");
     public static final CommandException COUNT_BELOW_MINUS_ONE = error("count should be greater than or equal to -1");
     public static final CommandException DEBUG_NOT_ALLOWED = error(
             "DEBUG command not allowed. If the enable-debug-command option is set to \"local\", you can run it from a local connection, otherwise you need to set this option in the configuration file, and then restart the server.");
@@ -304,35 +308,35 @@ public final class CommandException extends RuntimeException {
     public static final CommandException CLUSTER_DOWN = new CommandException("CLUSTERDOWN The cluster is down");
     public static final CommandException CLUSTER_READ_ONLY =
             new CommandException("CLUSTERDOWN The cluster is down and only accepts read commands");
-    public static final CommandException SLOT_UNBOUND = new CommandException("CLUSTERDOWN Hash slot not served");
+    public static final CommandException SLOT_NOT_SERVED = new CommandException("CLUSTERDOWN Hash slot not served");
     public static final CommandException SLOT_IN_DOUBT =
             new CommandException("CLUSTERDOWN The sentinels have not confirmed who owns a migrating slot");
     public static final CommandException TRY_AGAIN =
             new CommandException("TRYAGAIN Multiple keys request during rehashing of slot");
-    public static final CommandException NO_CLUSTER = error("This instance has cluster support disabled");
+    public static final CommandException CLUSTER_DISABLED = error("This instance has cluster support disabled");
 
     private static final long serialVersionUID = 1;
 
-    private final transient byte[] wire;
-    private final boolean isCounted;
+    private final transient byte[] wireBytes;
+    private final boolean isCountedInStats;
 
     /// Creates an error with any error code.
     ///
     /// @param text the error code and the message, without the leading `-` and the trailing CRLF
     public CommandException(String text) {
-        this(clean(text).getBytes(StandardCharsets.UTF_8), false);
+        this(replaceLineBreaks(text).getBytes(StandardCharsets.UTF_8), false);
     }
 
-    private CommandException(byte[] wire, boolean isCounted) {
-        super(new String(wire, StandardCharsets.UTF_8), null, false, false);
-        this.wire = wire;
-        this.isCounted = isCounted;
+    private CommandException(byte[] wireBytes, boolean isCountedInStats) {
+        super(new String(wireBytes, StandardCharsets.UTF_8), null, false, false);
+        this.wireBytes = wireBytes;
+        this.isCountedInStats = isCountedInStats;
     }
 
     /// An error whose text may be any bytes.
     ///
     /// @param text the error code and the message in Latin-1: one character for each byte
-    public static CommandException ofLatin(String text) {
+    public static CommandException ofLatin1(String text) {
         return ofScript(text, false);
     }
 
@@ -341,18 +345,18 @@ public final class CommandException extends RuntimeException {
     /// @param text the error code and the message in Latin-1: one character for each byte
     /// @param isCounted whether INFO errorstats has counted the error already
     public static CommandException ofScript(String text, boolean isCounted) {
-        return new CommandException(clean(text).getBytes(StandardCharsets.ISO_8859_1), isCounted);
+        return new CommandException(replaceLineBreaks(text).getBytes(StandardCharsets.ISO_8859_1), isCounted);
     }
 
     /// Whether INFO errorstats has counted it already, because it arose within a script.
-    public boolean isCounted() {
-        return isCounted;
+    public boolean isCountedInStats() {
+        return isCountedInStats;
     }
 
     /// The error code and the message, without the leading `-` and the trailing CRLF. The caller must not change the
     /// array.
-    public byte[] wire() {
-        return wire;
+    public byte[] wireBytes() {
+        return wireBytes;
     }
 
     /// The error code, which is the first word: `ERR`, `WRONGTYPE`…
@@ -390,13 +394,13 @@ public final class CommandException extends RuntimeException {
     }
 
     /// The call has the command's arity, but more arguments than this node accepts.
-    public static CommandException tooManyArguments(String name, int most) {
-        return error("too many arguments for '" + name + "': " + most + " at most");
+    public static CommandException tooManyArguments(String name, int argumentsMax) {
+        return error("too many arguments for '" + name + "': " + argumentsMax + " at most");
     }
 
     /// A subcommand got options that it does not have.
-    public static CommandException wrongSubcommand(String container, String word) {
-        return error("unknown subcommand or wrong number of arguments for '" + cut(word, 128) + "'. Try "
+    public static CommandException wrongSubcommandOptions(String container, String word) {
+        return error("unknown subcommand or wrong number of arguments for '" + truncate(word, 128) + "'. Try "
                 + Ascii.toUpperCase(container) + " HELP.");
     }
 
@@ -411,29 +415,29 @@ public final class CommandException extends RuntimeException {
     }
 
     /// Like [#noKeyOrGroup(String, String)], with the text for XREADGROUP.
-    public static CommandException noGroupToRead(String key, String group) {
+    public static CommandException noGroupInXreadgroup(String key, String group) {
         return new CommandException(
                 "NOGROUP No such key '" + key + "' or consumer group '" + group + "' in XREADGROUP with GROUP option");
     }
 
     /// XREAD or XREADGROUP has more streams than ids, or fewer.
     ///
-    /// @param sign the special id that the command accepts instead of a normal one
-    public static CommandException unbalancedStreams(String command, String sign) {
-        return error("Unbalanced '" + command + "' list of streams: for each stream key an ID or '" + sign
+    /// @param specialId the special id that the command accepts instead of a normal one
+    public static CommandException unbalancedStreams(String command, String specialId) {
+        return error("Unbalanced '" + command + "' list of streams: for each stream key an ID or '" + specialId
                 + "' must be specified.");
     }
 
     /// The value of an option of XCLAIM or XAUTOCLAIM is not a number.
     ///
-    /// @param what the argument as Redis names it in this error
-    public static CommandException invalidClaim(String what, String command) {
-        return error("Invalid " + what + " argument for " + command);
+    /// @param argumentName the argument as Redis names it in this error
+    public static CommandException invalidClaimArgument(String argumentName, String command) {
+        return error("Invalid " + argumentName + " argument for " + command);
     }
 
     /// EXEC is refused; the error contains the reason.
-    public static CommandException execAborted(CommandException why) {
-        var text = String.valueOf(why.getMessage());
+    public static CommandException execAborted(CommandException reason) {
+        var text = String.valueOf(reason.getMessage());
         return new CommandException(
                 "EXECABORT Transaction discarded because of: " + (text.startsWith("ERR ") ? text.substring(4) : text));
     }
@@ -443,25 +447,26 @@ public final class CommandException extends RuntimeException {
         var begin = new StringBuilder();
         for (int i = 1; i < call.count() && begin.length() < 128; i++) {
             begin.append('\'')
-                    .append(cut(call.at(i).begin(4 * 128), 128 - begin.length()))
+                    .append(truncate(call.at(i).begin(4 * 128), 128 - begin.length()))
                     .append("' ");
         }
-        return error(
-                "unknown command '" + cut(call.at(0).begin(4 * 128), 128) + "', with args beginning with: " + begin);
+        return error("unknown command '" + truncate(call.at(0).begin(4 * 128), 128) + "', with args beginning with: "
+                + begin);
     }
 
     /// The container has no subcommand of that name.
     ///
     /// @param container its name in lower case
     public static CommandException unknownSubcommand(String container, String word) {
-        return error("unknown subcommand '" + cut(word, 128) + "'. Try " + Ascii.toUpperCase(container) + " HELP.");
+        return error(
+                "unknown subcommand '" + truncate(word, 128) + "'. Try " + Ascii.toUpperCase(container) + " HELP.");
     }
 
     /// The subcommand exists, but not with these arguments.
     ///
     /// @param container its name in lower case
-    public static CommandException subcommandSyntax(String container, String word) {
-        return error("unknown subcommand or wrong number of arguments for '" + cut(word, 128) + "'. Try "
+    public static CommandException subcommandSyntaxError(String container, String word) {
+        return error("unknown subcommand or wrong number of arguments for '" + truncate(word, 128) + "'. Try "
                 + Ascii.toUpperCase(container) + " HELP.");
     }
 
@@ -470,26 +475,26 @@ public final class CommandException extends RuntimeException {
     }
 
     /// The longitude or latitude is out of range.
-    public static CommandException invalidPlace(String longitude, String latitude) {
+    public static CommandException invalidCoordinates(String longitude, String latitude) {
         return error("invalid longitude,latitude pair " + longitude + "," + latitude);
     }
 
     /// A geo search that stores its result was given WITHDIST, WITHHASH or WITHCOORD, which apply only to replies.
-    public static CommandException storedWithout(String what) {
-        return error(what + " is not compatible with WITHDIST, WITHHASH and WITHCOORD options");
+    public static CommandException storeConflictsWithOptions(String storeName) {
+        return error(storeName + " is not compatible with WITHDIST, WITHHASH and WITHCOORD options");
     }
 
     /// Exactly one of several options is required, but none or more than one was given.
     ///
     /// @param name the name of the command, as the client sent it
-    public static CommandException exactlyOneOf(String options, String name) {
+    public static CommandException exactlyOneOptionRequired(String options, String name) {
         return error("exactly one of " + options + " can be specified for " + name);
     }
 
     /// A subscribed client may not send this command over RESP2.
     ///
     /// @param name the name of the command
-    public static CommandException whileSubscribed(String name) {
+    public static CommandException notAllowedWhileSubscribed(String name) {
         return error("Can't execute '" + name
                 + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
     }
@@ -515,11 +520,11 @@ public final class CommandException extends RuntimeException {
         return new CommandException("ASK " + slot + " " + address);
     }
 
-    private static String cut(String text, int length) {
+    private static String truncate(String text, int length) {
         return text.length() <= length ? text : text.substring(0, length);
     }
 
-    private static String clean(String text) {
+    private static String replaceLineBreaks(String text) {
         return text.replace('\r', ' ').replace('\n', ' ');
     }
 }

@@ -54,8 +54,8 @@ public final class BitFieldCommands implements Family {
                     GROWS)
             .does("Reads, sets and increments numbers of any width within a string.")
             .since("3.2.0", "O(1) for each operation")
-            .access(KeyAccess.EXCHANGES)
-            .keys(BitFieldCommands::keyOfBitfield)
+            .keyAccess(KeyAccess.EXCHANGES)
+            .keysFoundBy(BitFieldCommands::keyOfBitfield)
             .by(this::bitfield);
 
     /// Finds the key of BITFIELD. The key is only read if all operations are GET.
@@ -95,7 +95,7 @@ public final class BitFieldCommands implements Family {
             int type = type(options.value());
             long offset = offset(options.value(), type);
             if (isSet || isIncrement) {
-                isChanged |= write(call, value, type, offset, options.number(), isSet, overflow);
+                isChanged |= write(call, value, type, offset, options.nextLong(), isSet, overflow);
             } else {
                 call.reply().integer(number(value, type, offset));
             }
@@ -125,19 +125,19 @@ public final class BitFieldCommands implements Family {
         long reach = 0;
         var options = call.optionsFrom(2);
         while (options.next()) {
-            if (options.is("OVERFLOW") && options.has(1)) {
+            if (options.is("OVERFLOW") && options.hasMore(1)) {
                 overflow(options.value());
                 continue;
             }
-            boolean isWrite = (options.is("SET") || options.is("INCRBY")) && options.has(3);
-            if (!isWrite && !(options.is("GET") && options.has(2))) {
+            boolean isWrite = (options.is("SET") || options.is("INCRBY")) && options.hasMore(3);
+            if (!isWrite && !(options.is("GET") && options.hasMore(2))) {
                 throw SYNTAX;
             }
             int type = type(options.value());
             long offset = BitmapCommands.requireOffset(call, offset(options.value(), type), bytesMax);
             if (isWrite) {
                 reach = Math.max(reach, offset + Math.abs(type));
-                options.number();
+                options.nextLong();
             }
         }
         return reach;

@@ -42,7 +42,7 @@ public final class BitmapCommands implements Family {
     final Command setbit = writes("setbit key offset value:integer", GROWS)
             .does("Sets a bit of a string, which is made longer if necessary.")
             .since("2.2.0", "O(1)")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .by(this::setbit);
 
     /// Replies with the former bit.
@@ -149,7 +149,7 @@ public final class BitmapCommands implements Family {
     }
 
     private static void expect(Call call, long bytes) {
-        call.expect(bytes / BYTES_IN_A_STEP);
+        call.expectWork(bytes / BYTES_IN_A_STEP);
     }
 
     /// Parses BYTE or BIT at `index`, and returns the size of that unit in bits; 8 if the argument is missing.
@@ -175,7 +175,7 @@ public final class BitmapCommands implements Family {
     final Command bitop = writes("bitop AND|OR|XOR|NOT|DIFF|DIFF1|ANDOR|ONE destkey:key key [key ...]", GROWS)
             .does("Combines the bits of several strings, and stores the result.")
             .since("2.6.0", "O(N) where N is the length of all strings")
-            .access(KeyAccess.REPLACES, KeyAccess.READS)
+            .keyAccess(KeyAccess.REPLACES, KeyAccess.READS)
             .by(this::bitop);
 
     /// Replies with the length of the result, which is that of the longest string. Shorter strings are padded with

@@ -25,7 +25,7 @@ public final class BlockingListCommands implements Family {
     final Command blpop = writes("blpop key [key ...] timeout:double", BLOCKING)
             .does("Takes the first element of the first list that has any, or waits for one.")
             .since("2.0.0", "O(N) where N is the number of keys")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::blpop);
 
     /// Replies with the key and the element; nil after the timeout in seconds, where 0 means none. Journalled as LPOP.
@@ -36,7 +36,7 @@ public final class BlockingListCommands implements Family {
     final Command brpop = writes("brpop key [key ...] timeout:double", BLOCKING)
             .does("Takes the last element of the first list that has any, or waits for one.")
             .since("2.0.0", "O(N) where N is the number of keys")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::brpop);
 
     /// Like [#blpop(Call)]. Journalled as RPOP.
@@ -48,7 +48,7 @@ public final class BlockingListCommands implements Family {
         int last = call.count() - 2;
         long timeoutMs = Timeout.secondsAt(call, last + 1);
         for (int i = 1; i <= last; i++) {
-            if (pop.on(call, call.at(i))) {
+            if (pop.tryServe(call, call.at(i))) {
                 return;
             }
         }
@@ -71,7 +71,7 @@ public final class BlockingListCommands implements Family {
     final Command blmpop = writes("blmpop timeout:double numkeys key [key ...] <LEFT|RIGHT> [COUNT count]", BLOCKING)
             .does("Removes and returns elements of the first non-empty list, or waits for one.")
             .since("7.0.0", "O(N+M) where N is the number of keys and M the number of returned elements")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::blmpop);
 
     /// Replies with the key and an array of elements; nil after the timeout. Journalled as LPOP or RPOP.
@@ -90,7 +90,7 @@ public final class BlockingListCommands implements Family {
                     "blmove source:key destination:key <LEFT|RIGHT> <LEFT|RIGHT> timeout:double", GROWS, BLOCKING)
             .does("Moves an element from an end of a list to an end of another, or waits for one.")
             .since("6.2.0", "O(1)")
-            .access(KeyAccess.TAKES, KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.TAKES, KeyAccess.INSERTS)
             .by(this::blmove);
 
     /// Replies with the element; nil after the timeout. Journalled as LMOVE.
@@ -103,7 +103,7 @@ public final class BlockingListCommands implements Family {
     final Command brpoplpush = writes("brpoplpush source:key destination:key timeout:double", GROWS, BLOCKING)
             .does("Moves the last element of a list before the first of another, or waits for one.")
             .since("2.2.0", "O(1)")
-            .access(KeyAccess.TAKES, KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.TAKES, KeyAccess.INSERTS)
             .by(this::brpoplpush);
 
     /// Like BLMOVE with RIGHT and LEFT.
@@ -113,11 +113,11 @@ public final class BlockingListCommands implements Family {
 
     private static void moveOrWait(Call call, long timeoutMs, boolean fromHead, boolean toHead) {
         Retry move = (retried, from) -> move(retried, from, retried.at(2), fromHead, toHead);
-        if (move.on(call, call.at(1))) {
+        if (move.tryServe(call, call.at(1))) {
             return;
         }
         if (call.mayAwaitKeys()) {
-            call.control().await(call, new AwaitedKeys(1, 1, Type.LIST, timeoutMs, move));
+            call.control().blockOnKeys(call, new AwaitedKeys(1, 1, Type.LIST, timeoutMs, move));
         } else {
             // As in Redis, this is a plain nil, unlike the nil array after a timeout (t_list.c, blmoveGenericCommand).
             call.reply().nil();

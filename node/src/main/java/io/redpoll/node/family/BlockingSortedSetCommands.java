@@ -25,7 +25,7 @@ public final class BlockingSortedSetCommands implements Family {
     final Command bzpopmin = writes("bzpopmin key [key ...] timeout:double", FAST, BLOCKING)
             .does("Removes and returns the member with the smallest score, or waits for one.")
             .since("5.0.0", "O(log(N)) where N is the number of members")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::bzpopmin);
 
     /// Replies with an array of key, member and score, of the first key that has members; nil after the timeout in
@@ -37,7 +37,7 @@ public final class BlockingSortedSetCommands implements Family {
     final Command bzpopmax = writes("bzpopmax key [key ...] timeout:double", FAST, BLOCKING)
             .does("Removes and returns the member with the greatest score, or waits for one.")
             .since("5.0.0", "O(log(N)) where N is the number of members")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::bzpopmax);
 
     /// Like [#bzpopmin(Call)]. Journalled as ZPOPMAX.
@@ -75,7 +75,7 @@ public final class BlockingSortedSetCommands implements Family {
     final Command bzmpop = writes("bzmpop timeout:double numkeys key [key ...] MIN|MAX [COUNT count]", BLOCKING)
             .does("Removes and returns members of the first non-empty sorted set, or waits for one.")
             .since("7.0.0", "O(K)+O(M*log(N)) where K is the number of keys, N of members and M of those removed")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::bzmpop);
 
     /// Like ZMPOP; nil after the timeout in seconds, where 0 means none.

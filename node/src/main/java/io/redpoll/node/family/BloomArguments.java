@@ -32,7 +32,7 @@ final class BloomArguments {
             if (options.is("NONSCALING")) {
                 isScaling = false;
             } else if (options.is("EXPANSION")) {
-                if (!options.has(1)) {
+                if (!options.hasMore(1)) {
                     throw CommandException.error("no expansion");
                 }
                 expansion = expansion(
@@ -52,7 +52,7 @@ final class BloomArguments {
         boolean isScaling = true;
         boolean mayCreate = true;
         var options = call.optionsFrom(2);
-        while (options.next() && options.has(1)) {
+        while (options.next() && options.hasMore(1)) {
             if (options.is("ITEMS")) {
                 var parameters = new BloomConfig(errorRate, capacity, isScaling ? expansion : 0);
                 return new Insert(parameters, mayCreate, options.index() + 1);

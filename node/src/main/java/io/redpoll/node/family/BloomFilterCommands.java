@@ -60,8 +60,8 @@ public final class BloomFilterCommands implements Family {
                     GROWS)
             .does("Creates an empty Bloom filter.")
             .since("8.0.0", "O(N) where N is the capacity")
-            .access(KeyAccess.INSERTS)
-            .also(Category.BLOOM)
+            .keyAccess(KeyAccess.INSERTS)
+            .extraCategories(Category.BLOOM)
             .by(this::bfReserve);
 
     /// Replies with OK.
@@ -79,8 +79,8 @@ public final class BloomFilterCommands implements Family {
     final Command bfAdd = writes("bf.add key item", GROWS)
             .does("Adds an item to a Bloom filter, and creates the filter if necessary.")
             .since("8.0.0", "O(K) where K is the number of hashes")
-            .access(KeyAccess.INSERTS)
-            .also(Category.BLOOM)
+            .keyAccess(KeyAccess.INSERTS)
+            .extraCategories(Category.BLOOM)
             .by(this::bfAdd);
 
     /// Replies with true if the item is new, or with an error if the filter is full.
@@ -95,8 +95,8 @@ public final class BloomFilterCommands implements Family {
     final Command bfMadd = writes("bf.madd key item [item ...]", GROWS)
             .does("Adds items to a Bloom filter, and creates the filter if necessary.")
             .since("8.0.0", "O(K) for each item, where K is the number of hashes")
-            .access(KeyAccess.INSERTS)
-            .also(Category.BLOOM)
+            .keyAccess(KeyAccess.INSERTS)
+            .extraCategories(Category.BLOOM)
             .by(this::bfMadd);
 
     /// Replies with an array that has the reply of BF.ADD for each item, up to the first error.
@@ -110,8 +110,8 @@ public final class BloomFilterCommands implements Family {
                     GROWS)
             .does("Adds items to a Bloom filter, and creates the filter with these parameters if necessary.")
             .since("8.0.0", "O(K) for each item, where K is the number of hashes")
-            .access(KeyAccess.INSERTS)
-            .also(Category.BLOOM)
+            .keyAccess(KeyAccess.INSERTS)
+            .extraCategories(Category.BLOOM)
             .by(this::bfInsert);
 
     /// Replies like BF.MADD.
@@ -134,7 +134,7 @@ public final class BloomFilterCommands implements Family {
     /// @param parameters called if the key does not exist
     private static Additions add(Call call, int first, Supplier<BloomConfig> parameters) {
         int items = call.count() - first;
-        call.expectBytes(call.bytesFrom(first));
+        call.expectBytes(call.argumentBytesFrom(first));
         var filter = claim(call);
         boolean isCreated = filter == null;
         if (filter == null) {
@@ -143,7 +143,7 @@ public final class BloomFilterCommands implements Family {
             journalCreation(call, chosen);
             journalItems(call, first);
         } else {
-            call.expect(items * filter.probesMax() / PROBES_IN_A_STEP);
+            call.expectWork(items * filter.probesMax() / PROBES_IN_A_STEP);
             requireRoomToGrow(call, filter, first);
         }
         var values = call.data().moduleValues();
@@ -182,11 +182,11 @@ public final class BloomFilterCommands implements Family {
         long added = layout.expansion() > 1
                 ? 1
                 : 1 + items / layout.subFilters().getLast().capacity();
-        call.expect(STEPS_TO_COPY_A_SUB_FILTER
+        call.expectWork(STEPS_TO_COPY_A_SUB_FILTER
                 * added
                 * (added + layout.subFilters().size()));
         var grown = layout.withRoomFor(items);
-        call.expect(items * grown.probesMax() / PROBES_IN_A_STEP);
+        call.expectWork(items * grown.probesMax() / PROBES_IN_A_STEP);
         return grown;
     }
 
@@ -195,7 +195,7 @@ public final class BloomFilterCommands implements Family {
         if (totalBytes == existingBytes) {
             return;
         }
-        if (!call.mustRun() && !call.data().fitsMaxmemory(totalBytes)) {
+        if (!call.cannotBeRefused() && !call.data().fitsMaxmemory(totalBytes)) {
             throw CommandException.OUT_OF_MEMORY;
         }
         call.expectBytes(totalBytes - existingBytes);
@@ -251,14 +251,14 @@ public final class BloomFilterCommands implements Family {
             reply.bool(result.isNew.get(i));
         }
         if (result.refusal != null) {
-            reply.error(result.refusal.wire());
+            reply.error(result.refusal.wireBytes());
         }
     }
 
     final Command bfExists = reads("bf.exists key item")
             .does("Tests whether an item was added to a Bloom filter.")
             .since("8.0.0", "O(K) where K is the number of hashes")
-            .also(Category.BLOOM)
+            .extraCategories(Category.BLOOM)
             .by(this::bfExists);
 
     /// Replies with false if the item was certainly not added. As in Redis, a key of another type is an empty filter.
@@ -270,7 +270,7 @@ public final class BloomFilterCommands implements Family {
     final Command bfMexists = reads("bf.mexists key item [item ...]")
             .does("Tests whether items were added to a Bloom filter.")
             .since("8.0.0", "O(K) for each item, where K is the number of hashes")
-            .also(Category.BLOOM)
+            .extraCategories(Category.BLOOM)
             .by(this::bfMexists);
 
     /// Replies with an array that has the reply of BF.EXISTS for each item.
@@ -288,15 +288,15 @@ public final class BloomFilterCommands implements Family {
             return null;
         }
         var filter = new BloomFilter(root);
-        call.expect((call.count() - 2) * filter.probesMax() / PROBES_IN_A_STEP);
-        call.expectBytes(call.bytesFrom(2));
+        call.expectWork((call.count() - 2) * filter.probesMax() / PROBES_IN_A_STEP);
+        call.expectBytes(call.argumentBytesFrom(2));
         return filter;
     }
 
     final Command bfCard = reads("bf.card key", FAST)
             .does("Returns the number of items in a Bloom filter.")
             .since("8.0.0", "O(1)")
-            .also(Category.BLOOM)
+            .extraCategories(Category.BLOOM)
             .by(this::bfCard);
 
     /// Replies with the number of items that were new; 0 if there is no key.
@@ -308,7 +308,7 @@ public final class BloomFilterCommands implements Family {
     final Command bfInfo = reads("bf.info key [CAPACITY|SIZE|FILTERS|ITEMS|EXPANSION]", FAST)
             .does("Returns the parameters and the size of a Bloom filter.")
             .since("8.0.0", "O(1)")
-            .also(Category.BLOOM)
+            .extraCategories(Category.BLOOM)
             .by(this::bfInfo);
 
     /// @param value null for the expansion of a filter that does not scale
@@ -359,7 +359,7 @@ public final class BloomFilterCommands implements Family {
     final Command bfDebug = reads("bf.debug key")
             .does("Describes the sub-filters of a Bloom filter.")
             .since("8.0.0", "O(N) where N is the number of sub-filters")
-            .also(Category.BLOOM)
+            .extraCategories(Category.BLOOM)
             .by(this::bfDebug);
 
     /// Replies with a line for the number of items, and a line for each sub-filter.
@@ -384,7 +384,7 @@ public final class BloomFilterCommands implements Family {
     final Command bfScandump = reads("bf.scandump key iterator:integer")
             .does("Returns a Bloom filter in chunks, for BF.LOADCHUNK.")
             .since("8.0.0", "O(1) for each chunk")
-            .also(Category.BLOOM)
+            .extraCategories(Category.BLOOM)
             .by(this::bfScandump);
 
     /// Replies with the next iterator and a chunk. Iterator 0 gives the header and 1; each later iterator is 1 plus
@@ -410,8 +410,8 @@ public final class BloomFilterCommands implements Family {
     final Command bfLoadchunk = writes("bf.loadchunk key iterator:integer data", GROWS)
             .does("Restores a Bloom filter from the chunks of BF.SCANDUMP.")
             .since("8.0.0", "O(N) where N is the size of the chunk, or of the filter for the first chunk")
-            .access(KeyAccess.INSERTS)
-            .also(Category.BLOOM)
+            .keyAccess(KeyAccess.INSERTS)
+            .extraCategories(Category.BLOOM)
             .by(this::bfLoadchunk);
 
     /// Replies with OK.

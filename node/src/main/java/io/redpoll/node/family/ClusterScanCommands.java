@@ -64,9 +64,9 @@ public final class ClusterScanCommands implements Family {
                     "clusterscan cursor:key [MATCH pattern] [COUNT count:integer] [TYPE type] [SLOT slot:integer]")
             .does("Iterates over the keys of the cluster.")
             .since("9.1.0", "O(1) for each call, O(N) for all keys")
-            .access(KeyAccess.NAMES)
+            .keyAccess(KeyAccess.NAMES)
             .tips("nondeterministic_output", "request_policy:special", "response_policy:special")
-            .also(Category.KEYSPACE)
+            .extraCategories(Category.KEYSPACE)
             .by(this::scan);
 
     /// Replies with the next cursor, 0 at the end, and an array of keys.
@@ -76,17 +76,17 @@ public final class ClusterScanCommands implements Family {
     void scan(Call call) {
         requireCluster();
         if (!SlotTags.areKnown()) {
-            call.expect(Long.MAX_VALUE);
+            call.expectWork(Long.MAX_VALUE);
         }
         int[] only = {ANY_SLOT};
         int[] type = {ScanCommands.ANY_TYPE};
         var options = ScanOptions.readAfterCursor(call, 2, other -> {
-            if (other.is("SLOT") && other.has(1)) {
+            if (other.is("SLOT") && other.hasMore(1)) {
                 if (only[0] != ANY_SLOT) {
                     throw CommandException.error("SLOT option can only be specified once");
                 }
-                only[0] = Call.slot(other.value());
-            } else if (other.is("TYPE") && other.has(1)) {
+                only[0] = Call.parseSlot(other.value());
+            } else if (other.is("TYPE") && other.hasMore(1)) {
                 type[0] = ScanCommands.typeOf(other.value());
             } else {
                 return false;
@@ -144,20 +144,20 @@ public final class ClusterScanCommands implements Family {
 
     private void requireCluster() {
         if (!isClusterEnabled.getAsBoolean()) {
-            throw CommandException.NO_CLUSTER;
+            throw CommandException.CLUSTER_DISABLED;
         }
     }
 
     final Command clusterFlushslot = writes("cluster|flushslot slot:integer [ASYNC|SYNC]", ADMIN, NO_ASYNC_LOADING)
             .does("Deletes all keys of a hash slot on this node.")
             .since("9.0.0", "O(N) where N is the number of keys in the slot")
-            .also(Category.KEYSPACE)
+            .extraCategories(Category.KEYSPACE)
             .by(this::flushslot);
 
     /// Replies with OK. Both modes delete the keys before the reply. Journalled as DEL.
     void flushslot(Call call) {
         requireCluster();
-        int slot = Call.slot(call.at(2));
+        int slot = Call.parseSlot(call.at(2));
         if (call.count() > 4
                 || (call.count() == 4 && !call.at(3).is("ASYNC") && !call.at(3).is("SYNC"))) {
             throw SYNTAX;
@@ -166,7 +166,7 @@ public final class ClusterScanCommands implements Family {
             throw CommandException.error("Hash slot " + slot + " is moving to this node, try again later");
         }
         var keys = call.keys();
-        call.expect(STEPS_TO_DELETE * keys.countInSlot(slot));
+        call.expectWork(STEPS_TO_DELETE * keys.countInSlot(slot));
         reserveRecord(call, slot);
         for (long left = keys.countInSlot(slot); left > 0; left -= KEYS_IN_A_DEL) {
             deleteSome(call, slot);
@@ -180,9 +180,9 @@ public final class ClusterScanCommands implements Family {
         call.keys().visitKeysInSlot(slot, Integer.MAX_VALUE, (key, type) -> bytes[0] += FRAMING_BYTES + key.length());
         bytes[0] += FRAMING_BYTES * Math.ceilDiv(call.keys().countInSlot(slot), KEYS_IN_A_DEL);
         call.expectBytes(bytes[0]);
-        call.memory().requireShortRecord(bytes[0]);
+        call.memory().requireFitsInRecord(bytes[0]);
         call.memory().reserve(COPIES_OF_A_RECORD * bytes[0]);
-        call.record().reserve(bytes[0]);
+        call.journalRecord().reserve(bytes[0]);
     }
 
     /// Deletes the keys of one DEL. It copies their names, because a scan must not change the slot, and a replay

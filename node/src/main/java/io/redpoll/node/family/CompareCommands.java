@@ -51,7 +51,7 @@ public final class CompareCommands implements Family {
         if (value == null) {
             call.reply().nil();
         } else {
-            call.expect(value.length() / BYTES_HASHED_IN_A_STEP);
+            call.expectWork(value.length() / BYTES_HASHED_IN_A_STEP);
             call.reply().bulk(call.scratch(ValueCondition.digest(value)));
         }
     }
@@ -59,7 +59,7 @@ public final class CompareCommands implements Family {
     final Command delifeq = writes("delifeq key value")
             .does("Deletes a key if it has a certain value.")
             .since("9.0.0", "O(1)")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::delifeq);
 
     /// Replies with 1, or 0 if there is no key or its value differs. Journalled as DEL. From Valkey.
@@ -71,7 +71,7 @@ public final class CompareCommands implements Family {
                     "delex key [IFEQ ifeq-value|IFNE ifne-value|IFDEQ ifdeq-digest|IFDNE ifdne-digest]", FAST)
             .does("Deletes a key if its value or digest meets a condition.")
             .since("8.4.0", "O(1) for IFEQ and IFNE, else O(N) where N is the length of the string")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::delex);
 
     /// Replies with 1, or 0 if there is no key or the condition does not hold. Journalled as DEL. As Redis: a missing
@@ -96,7 +96,7 @@ public final class CompareCommands implements Family {
     private static void deleteIf(Call call, ValueCondition comparison, Slice given) {
         var value = call.strings().get(call.at(1));
         if (value != null) {
-            call.expect(value.length() / BYTES_HASHED_IN_A_STEP);
+            call.expectWork(value.length() / BYTES_HASHED_IN_A_STEP);
         }
         if (value != null && comparison.holds(value, given)) {
             delete(call, call.at(1));
@@ -114,7 +114,7 @@ public final class CompareCommands implements Family {
     final Command lcs = reads("lcs key1:key key2:key [LEN] [IDX] [MINMATCHLEN min-match-len:integer] [WITHMATCHLEN]")
             .does("Finds the longest common subsequence of two strings.")
             .since("7.0.0", "O(N*M) where N and M are the lengths of the strings, 64 steps at a time")
-            .keysFrom(1, 2)
+            .keysInRange(1, 2)
             .by(this::lcs);
 
     /// Replies with the subsequence; its length with LEN; with IDX the positions of its parts in both strings, from the
@@ -134,8 +134,8 @@ public final class CompareCommands implements Family {
                 ranges = true;
             } else if (options.is("WITHMATCHLEN")) {
                 withLengths = true;
-            } else if (options.is("MINMATCHLEN") && options.has(1)) {
-                least = options.number();
+            } else if (options.is("MINMATCHLEN") && options.hasMore(1)) {
+                least = options.nextLong();
             } else {
                 throw SYNTAX;
             }
@@ -147,7 +147,8 @@ public final class CompareCommands implements Family {
         if ((one.length() + 1L) * (other.length() + 1L) > bytesMax.getAsLong() / 4) {
             throw CommandException.error("Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
         }
-        call.expect((long) one.length() * other.length() / PAIRS_COMPARED_IN_A_STEP + one.length() + other.length());
+        call.expectWork(
+                (long) one.length() * other.length() / PAIRS_COMPARED_IN_A_STEP + one.length() + other.length());
         call.memory().reserve(CommonSubsequence.bytesFor(one, other));
         try (var arena = Arena.ofConfined()) {
             var common = new CommonSubsequence(one, other, arena);

@@ -1,6 +1,6 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -25,7 +25,7 @@ import java.util.TreeMap;
 
 /// Shows, changes and saves the settings while the process runs.
 public final class ConfigCommands implements Family {
-    /// The cost of comparing a pattern with the names of all directives, in steps of [Call#expect(long)].
+    /// The cost of comparing a pattern with the names of all directives, in steps of [Call#expectWork(long)].
     private static final int STEPS_FOR_A_PATTERN = 100;
 
     private static final int STEPS_FOR_A_BYTE = 25;
@@ -44,10 +44,10 @@ public final class ConfigCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command config = holds("config")
+    final Command config = holdsSubcommands("config")
             .does("Commands for the configuration.")
             .since("2.0.0", "Depends on the subcommand.")
-            .only();
+            .asContainer();
 
     final Command configGet = runs("config|get parameter [parameter ...]", ADMIN, NOSCRIPT, LOADING, STALE)
             .does("Returns the values of directives, by name or pattern.")
@@ -60,7 +60,7 @@ public final class ConfigCommands implements Family {
         for (int i = 2; i < call.count(); i++) {
             steps += STEPS_FOR_A_PATTERN + (long) STEPS_FOR_A_BYTE * call.at(i).length();
         }
-        call.expect(steps);
+        call.expectWork(steps);
         var found = new TreeMap<String, String>(String.CASE_INSENSITIVE_ORDER);
         for (int i = 2; i < call.count(); i++) {
             settings.collectMatching(call.at(i), found);
@@ -83,19 +83,19 @@ public final class ConfigCommands implements Family {
         if (call.count() % 2 != 0) {
             throw SYNTAX;
         }
-        call.requireShort(2);
+        call.requireArgumentsFitHeap(2);
         var assignments = new ArrayList<Assignment>();
         for (int i = 2; i < call.count(); i += 2) {
             var name = call.at(i).toString();
             var value = call.at(i + 1).toString();
             if (Config.isSecret(name)) {
-                call.secret(i + 1);
+                call.markSecret(i + 1);
                 value = LosslessUtf8.decode(call.at(i + 1).toBytes()); // a password may have any bytes
             }
             assignments.add(new Assignment(name, value));
         }
         if (assignments.stream().anyMatch(assignment -> Ascii.equalsIgnoreCase(assignment.name(), "appendonly"))) {
-            call.expect(Long.MAX_VALUE); // it waits for the disk
+            call.expectWork(Long.MAX_VALUE); // it waits for the disk
         }
         try {
             settings.set(assignments);
@@ -113,7 +113,7 @@ public final class ConfigCommands implements Family {
 
     /// Replies with OK when the file is on disk; an error if there is none or it cannot be written.
     void configRewrite(Call call) {
-        call.expect(Long.MAX_VALUE); // it waits for the disk
+        call.expectWork(Long.MAX_VALUE); // it waits for the disk
         try {
             settings.rewrite();
         } catch (ConfigException e) {
@@ -137,7 +137,7 @@ public final class ConfigCommands implements Family {
     }
 
     final Command configHelp = runs("config|help", LOADING, STALE)
-            .does(CommandHelp.SENTENCE)
+            .does(CommandHelp.SUMMARY)
             .since("5.0.0", "O(1)")
             .by(CommandHelp::run);
 }

@@ -20,7 +20,7 @@ final class ExpiryParser {
     /// @throws CommandException if it is not a positive number, or does not fit
     static long read(Call call, Options options) {
         var form = ExpiryForm.of(options);
-        return positiveToUnixMs(call, options.number(), form);
+        return positiveToUnixMs(call, options.nextLong(), form);
     }
 
     /// Like [#read(Call, Options)], for the option at `index`; returns [Strings#NO_EXPIRY] if `index` is 0. As in

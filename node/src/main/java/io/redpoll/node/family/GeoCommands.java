@@ -91,7 +91,7 @@ public final class GeoCommands implements Family {
     /// @throws CommandException if the longitude or latitude is out of range
     static void checkPosition(double longitude, double latitude) {
         if (!GeoHash.isValidPosition(longitude, latitude)) {
-            throw CommandException.invalidPlace(GeoUnit.inMessage(longitude), GeoUnit.inMessage(latitude));
+            throw CommandException.invalidCoordinates(GeoUnit.inMessage(longitude), GeoUnit.inMessage(latitude));
         }
     }
 
@@ -179,7 +179,7 @@ public final class GeoCommands implements Family {
     static double scoreOf(Call call, Slice member) {
         double score = call.sortedSets().score(member);
         if (Double.isNaN(score)) {
-            throw CommandException.NO_SUCH_PLACE;
+            throw CommandException.NO_SUCH_GEO_MEMBER;
         }
         return score;
     }

@@ -1,16 +1,16 @@
 package io.redpoll.node.family;
 
 import static io.redpoll.node.error.CommandException.ANY_WITHOUT_COUNT;
-import static io.redpoll.node.error.CommandException.GEO_COUNT;
+import static io.redpoll.node.error.CommandException.GEO_COUNT_NOT_POSITIVE;
+import static io.redpoll.node.error.CommandException.HEIGHT_NOT_A_NUMBER;
 import static io.redpoll.node.error.CommandException.INVALID_VERTICES;
 import static io.redpoll.node.error.CommandException.NEGATIVE_BOX;
 import static io.redpoll.node.error.CommandException.NEGATIVE_RADIUS;
-import static io.redpoll.node.error.CommandException.NO_HEIGHT;
-import static io.redpoll.node.error.CommandException.NO_RADIUS;
-import static io.redpoll.node.error.CommandException.NO_WIDTH;
+import static io.redpoll.node.error.CommandException.RADIUS_NOT_A_NUMBER;
 import static io.redpoll.node.error.CommandException.SYNTAX;
 import static io.redpoll.node.error.CommandException.TOO_FEW_VERTICES;
 import static io.redpoll.node.error.CommandException.TOO_MANY_VERTICES;
+import static io.redpoll.node.error.CommandException.WIDTH_NOT_A_NUMBER;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.JournalKeywords;
@@ -159,7 +159,7 @@ final class GeoSearch {
     }
 
     private void radius(int index) {
-        width = number(index, NO_RADIUS);
+        width = number(index, RADIUS_NOT_A_NUMBER);
         if (width < 0) {
             throw NEGATIVE_RADIUS;
         }
@@ -168,8 +168,8 @@ final class GeoSearch {
     }
 
     private void box(int index) {
-        width = number(index, NO_WIDTH);
-        height = number(index + 1, NO_HEIGHT);
+        width = number(index, WIDTH_NOT_A_NUMBER);
+        height = number(index + 1, HEIGHT_NOT_A_NUMBER);
         if (width < 0 || height < 0) {
             throw NEGATIVE_BOX;
         }
@@ -197,7 +197,7 @@ final class GeoSearch {
         if (size < CORNERS_MIN || size > (call.count() - index - 1) / 2) {
             throw TOO_FEW_VERTICES;
         }
-        if (size > CORNERS_MAX && !call.mustRun()) {
+        if (size > CORNERS_MAX && !call.cannotBeRefused()) {
             throw TOO_MANY_VERTICES;
         }
         var places = new double[(int) (2 * size)];
@@ -239,12 +239,12 @@ final class GeoSearch {
 
     /// Reads COUNT; returns how many arguments it has, or 0 if it is another option.
     private int readCount(Options options) {
-        if (!options.is("COUNT") || !options.has(1)) {
+        if (!options.is("COUNT") || !options.hasMore(1)) {
             return 0;
         }
-        count = options.number();
+        count = options.nextLong();
         if (count <= 0) {
-            throw GEO_COUNT;
+            throw GEO_COUNT_NOT_POSITIVE;
         }
         return 1;
     }
@@ -256,7 +256,7 @@ final class GeoSearch {
             return counted;
         }
         boolean distances = options.is("STOREDIST");
-        if (!form.mayStore() || !options.has(1) || !(distances || options.is("STORE"))) {
+        if (!form.mayStore() || !options.hasMore(1) || !(distances || options.is("STORE"))) {
             throw SYNTAX;
         }
         destination = call.at(index + 1);
@@ -274,20 +274,20 @@ final class GeoSearch {
         if (options.is("STOREDIST") && form == Form.SEARCH_STORE) {
             storesDistances = true;
             return 0;
-        } else if (options.is("FROMMEMBER") && options.has(1) && !isPolygon && !(hasCenter && fromPlace)) {
+        } else if (options.is("FROMMEMBER") && options.hasMore(1) && !isPolygon && !(hasCenter && fromPlace)) {
             center(call.at(index + 1));
             return 1;
-        } else if (options.is("FROMLONLAT") && options.has(2) && !isPolygon && !(hasCenter && !fromPlace)) {
+        } else if (options.is("FROMLONLAT") && options.hasMore(2) && !isPolygon && !(hasCenter && !fromPlace)) {
             center(index + 1);
             fromPlace = true;
             return 2;
-        } else if (options.is("BYRADIUS") && options.has(2) && !isPolygon && !isBox) {
+        } else if (options.is("BYRADIUS") && options.hasMore(2) && !isPolygon && !isBox) {
             radius(index + 1);
             return 2;
-        } else if (options.is("BYBOX") && options.has(3) && !isPolygon && !(hasArea && !isBox)) {
+        } else if (options.is("BYBOX") && options.hasMore(3) && !isPolygon && !(hasArea && !isBox)) {
             box(index + 1);
             return 3;
-        } else if (options.is("BYPOLYGON") && options.has(2) && !hasArea && !hasCenter) {
+        } else if (options.is("BYPOLYGON") && options.hasMore(2) && !hasArea && !hasCenter) {
             return polygon(index + 1);
         }
         throw SYNTAX;
@@ -295,16 +295,16 @@ final class GeoSearch {
 
     private void check() {
         if (destination != null && (withDistance || withHash || withCoordinates)) {
-            throw CommandException.storedWithout(
+            throw CommandException.storeConflictsWithOptions(
                     form == Form.SEARCH_STORE ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS");
         }
         if (form.isSearch() && corners == null) {
             if (!hasCenter) {
-                throw CommandException.exactlyOneOf(
+                throw CommandException.exactlyOneOptionRequired(
                         "FROMMEMBER or FROMLONLAT", call.at(0).toString());
             }
             if (!hasArea) {
-                throw CommandException.exactlyOneOf(
+                throw CommandException.exactlyOneOptionRequired(
                         "BYRADIUS and BYBOX", call.at(0).toString());
             }
         }
@@ -401,7 +401,7 @@ final class GeoSearch {
                 return seen;
             }
             seen++;
-            call.expect(STEPS_FOR_A_PLACE * seen);
+            call.expectWork(STEPS_FOR_A_PLACE * seen);
             double east = GeoHash.longitude(score);
             double north = GeoHash.latitude(score);
             if (shape.holds(east, north)

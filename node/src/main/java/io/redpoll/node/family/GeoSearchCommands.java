@@ -46,7 +46,7 @@ public final class GeoSearchCommands implements Family {
             .arity(-8)
             .does("Stores the places within a circle, a box or a polygon.")
             .since("6.2.0", COST)
-            .access(KeyAccess.REPLACES, KeyAccess.READS)
+            .keyAccess(KeyAccess.REPLACES, KeyAccess.READS)
             .by(this::geosearchstore);
 
     /// Replies with how many members were stored; if there are none, the destination is deleted.
@@ -61,8 +61,8 @@ public final class GeoSearchCommands implements Family {
             .does("Returns or stores the places within a circle.")
             .since("3.2.0", COST)
             .keysAfterKeywords(6, "STORE", "STOREDIST")
-            .keys((call, into) -> GeoSearch.keysOf(call, Form.RADIUS, into))
-            .access(KeyAccess.READS, KeyAccess.REPLACES, KeyAccess.REPLACES)
+            .keysFoundBy((call, into) -> GeoSearch.keysOf(call, Form.RADIUS, into))
+            .keyAccess(KeyAccess.READS, KeyAccess.REPLACES, KeyAccess.REPLACES)
             .by(this::georadius);
 
     /// Like [#geosearch(Call)]; with STORE or STOREDIST, like [#geosearchstore(Call)].
@@ -77,8 +77,8 @@ public final class GeoSearchCommands implements Family {
             .does("Returns or stores the places within a circle around a place.")
             .since("3.2.0", COST)
             .keysAfterKeywords(5, "STORE", "STOREDIST")
-            .keys((call, into) -> GeoSearch.keysOf(call, Form.RADIUS_BY_MEMBER, into))
-            .access(KeyAccess.READS, KeyAccess.REPLACES, KeyAccess.REPLACES)
+            .keysFoundBy((call, into) -> GeoSearch.keysOf(call, Form.RADIUS_BY_MEMBER, into))
+            .keyAccess(KeyAccess.READS, KeyAccess.REPLACES, KeyAccess.REPLACES)
             .by(this::georadiusbymember);
 
     /// Like [#georadius(Call)].

@@ -66,7 +66,7 @@ public final class HashCommands implements Family {
     final Command hsetnx = writes("hsetnx key field value", GROWS, FAST)
             .does("Sets a field of a hash unless it exists.")
             .since("2.0.0", "O(1)")
-            .access(KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.INSERTS)
             .by(this::hsetnx);
 
     /// Replies with 1, or with 0 if the field existed.
@@ -84,7 +84,7 @@ public final class HashCommands implements Family {
     final Command hincrby = writes("hincrby key field increment", GROWS, FAST)
             .does("Adds an integer to the number in a field of a hash.")
             .since("2.0.0", "O(1)")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .by(this::hincrby);
 
     /// Replies with the sum; a missing field is 0.
@@ -109,7 +109,7 @@ public final class HashCommands implements Family {
     final Command hincrbyfloat = writes("hincrbyfloat key field increment:double", GROWS, FAST)
             .does("Adds a decimal number to the number in a field of a hash.")
             .since("2.6.0", "O(1)")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .by(this::hincrbyfloat);
 
     /// Replies with the sum; a missing field is 0. Journalled as HSET of the sum, or as HSETEX if the field expires.
@@ -127,14 +127,14 @@ public final class HashCommands implements Family {
         hash.putKeepingExpiry(call.at(2), text);
         hash.finishChanges(Event.HINCRBYFLOAT);
         call.journalAs(expires ? 7 : 4).bulk(expires ? JournalKeywords.HSETEX : JournalKeywords.HSET);
-        call.record().bulk(call.at(1));
+        call.journalRecord().bulk(call.at(1));
         if (expires) {
-            call.record().bulk(JournalKeywords.KEEPTTL);
-            call.record().bulk(JournalKeywords.FIELDS);
-            call.record().bulk(1);
+            call.journalRecord().bulk(JournalKeywords.KEEPTTL);
+            call.journalRecord().bulk(JournalKeywords.FIELDS);
+            call.journalRecord().bulk(1);
         }
-        call.record().bulk(call.at(2));
-        call.record().bulk(text);
+        call.journalRecord().bulk(call.at(2));
+        call.journalRecord().bulk(text);
         call.reply().bulk(text);
     }
 
@@ -195,7 +195,7 @@ public final class HashCommands implements Family {
             return;
         }
         var fields = hash.elements();
-        call.expect(2L * fields.count());
+        call.expectWork(2L * fields.count());
         call.reply().map(fields.count());
         while (fields.next()) {
             call.reply().bulk(fields.name());
@@ -232,7 +232,7 @@ public final class HashCommands implements Family {
             return;
         }
         var fields = hash.elements();
-        call.expect(fields.count());
+        call.expectWork(fields.count());
         call.reply().array(fields.count());
         while (fields.next()) {
             visitor.visit(fields.name(), fields.value());
@@ -257,7 +257,7 @@ public final class HashCommands implements Family {
     final Command hexists = reads("hexists key field", FAST)
             .does("Checks whether a hash has a field.")
             .since("2.0.0", "O(1)")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::hexists);
 
     /// Replies with 1 or 0.
@@ -270,7 +270,7 @@ public final class HashCommands implements Family {
     final Command hstrlen = reads("hstrlen key field", FAST)
             .does("Returns the length of the value of a field of a hash.")
             .since("3.2.0", "O(1)")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::hstrlen);
 
     /// Replies with the number of bytes, 0 if there is no such field.
@@ -341,7 +341,7 @@ public final class HashCommands implements Family {
                 }
             }
             call.reply().truncate(mark);
-            call.expect(hash.count());
+            call.expectWork(hash.count());
         }
         var chosen = RandomChoice.of(call, hash.count(), count);
         beginFields(call, chosen.count(), withValues);
@@ -396,7 +396,7 @@ public final class HashCommands implements Family {
     final Command hlen = reads("hlen key", FAST)
             .does("Returns the number of fields of a hash.")
             .since("2.0.0", "O(1)")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::hlen);
 
     /// Replies with the number, 0 if there is no key.
@@ -409,7 +409,7 @@ public final class HashCommands implements Family {
     final Command hdel = writes("hdel key field [field ...]", FAST)
             .does("Deletes fields of a hash.")
             .since("2.0.0", "O(N) where N is the number of fields to delete")
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::hdel);
 
     /// Replies with the number of fields that were deleted.
@@ -429,7 +429,7 @@ public final class HashCommands implements Family {
     final Command hgetdel = writes("hgetdel key FIELDS numfields:integer field [field ...]", FAST)
             .does("Returns the values of fields of a hash and deletes the fields.")
             .since("8.0.0", "O(N) where N is the number of fields")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::hgetdel);
 
     /// Replies with an array: for each field its value, or nil.

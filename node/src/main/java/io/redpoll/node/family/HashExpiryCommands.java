@@ -108,7 +108,7 @@ public final class HashExpiryCommands implements Family {
 
     /// The index after the conditions. A client may give one, but a Valkey master passes on several, such as XX GT.
     private static int afterConditions(Call call) {
-        int end = Math.min(call.count(), FIRST_CONDITION + (call.mustRun() ? CONDITIONS_MAX : 1));
+        int end = Math.min(call.count(), FIRST_CONDITION + (call.cannotBeRefused() ? CONDITIONS_MAX : 1));
         int index = FIRST_CONDITION;
         while (index < end && isCondition(call.at(index))) {
             index++;
@@ -239,7 +239,7 @@ public final class HashExpiryCommands implements Family {
     final Command hgetex = writes("hgetex key [" + EXPIRY + "|PERSIST]" + FIELDS, FAST)
             .does("Returns the values of hash fields, and sets or removes their expiry time.")
             .since("8.0.0", PER_FIELD)
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .by(this::hgetex);
 
     /// Replies with an array: for each field its value, or nil. Journalled as HPEXPIREAT or HPERSIST of the changed
@@ -316,7 +316,7 @@ public final class HashExpiryCommands implements Family {
             throw notPositive;
         }
         if (count.toLong() != call.count() - index - 2) {
-            throw CommandException.NUMFIELDS_NOT_ARGUMENTS;
+            throw CommandException.NUMFIELDS_MISMATCH;
         }
         return index + 2;
     }
@@ -324,10 +324,10 @@ public final class HashExpiryCommands implements Family {
     /// The time given by the current option (EX, PX, EXAT, PXAT) and the argument after it.
     static long readTime(Call call, Options options) {
         var form = ExpiryForm.of(options);
-        if (!options.has(1)) {
+        if (!options.hasMore(1)) {
             throw CommandException.MISSING_EXPIRE;
         }
-        return time(call, options.number(), form);
+        return time(call, options.nextLong(), form);
     }
 
     /// Milliseconds since 1970.
@@ -336,7 +336,7 @@ public final class HashExpiryCommands implements Family {
             throw CommandException.NEGATIVE_EXPIRE;
         }
         long at = ExpiryParser.toUnixMs(call, amount, form);
-        if (at > Hashes.EXPIRY_MAX_MS && !call.mustRun()) {
+        if (at > Hashes.EXPIRY_MAX_MS && !call.cannotBeRefused()) {
             throw CommandException.invalidExpire(call.command().name);
         }
         return Math.min(at, Hashes.EXPIRY_MAX_MS); // Valkey allows later times than Redis

@@ -50,7 +50,7 @@ final class HsetexArguments {
     }
 
     private static int firstPair(Call call, Options fields) {
-        if (!fields.has(3)) {
+        if (!fields.hasMore(3)) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }
         var count = fields.value();

@@ -30,14 +30,14 @@ public final class HyperLogLogCommands implements Family {
     final Command pfadd = writes("pfadd key [element ...]", GROWS, FAST)
             .does("Adds elements to a HyperLogLog, and creates it if necessary.")
             .since("2.8.9", "O(1) for each element")
-            .access(KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.INSERTS)
             .by(named(this::pfadd));
 
     /// Replies with 1 if the estimate may have changed or the key is new, else 0.
     void pfadd(Call call) {
         var sketches = call.hyperLogLogs();
         open(call);
-        call.expect(sketches.stepsToRaiseRegisters(call.count() - 2));
+        call.expectWork(sketches.stepsToRaiseRegisters(call.count() - 2));
         for (int i = 2; i < call.count(); i++) {
             sketches.add(call.at(i));
         }
@@ -63,7 +63,7 @@ public final class HyperLogLogCommands implements Family {
     final Command pfcount = reads("pfcount key [key ...]", MAY_REPLICATE)
             .does("Estimates the number of different elements in one or several HyperLogLogs.")
             .since("2.8.9", "O(1) if the estimate is cached, else O(N) for N keys, with a large factor")
-            .access(KeyAccess.KEEPS)
+            .keyAccess(KeyAccess.KEEPS)
             .by(named(this::pfcount));
 
     /// Replies with the estimate; 0 if there is no key. A master caches the estimate for a single key in the
@@ -72,11 +72,11 @@ public final class HyperLogLogCommands implements Family {
         var sketches = call.hyperLogLogs();
         if (call.count() == 2) {
             // A Redis master sends PFCOUNT itself.
-            boolean mayCache = call.data().mayReadChangeData() || call.mustRun();
+            boolean mayCache = call.data().mayReadChangeData() || call.cannotBeRefused();
             call.reply().integer(mayCache ? sketches.countAndCache(call.at(1)) : sketches.count(call.at(1)));
             return;
         }
-        call.expect((long) STEPS_TO_MERGE * call.count());
+        call.expectWork((long) STEPS_TO_MERGE * call.count());
         sketches.begin();
         for (int i = 1; i < call.count(); i++) {
             sketches.addToUnion(call.at(i), false);
@@ -87,19 +87,19 @@ public final class HyperLogLogCommands implements Family {
     final Command pfmerge = writes("pfmerge destkey:key [sourcekey:key ...]", GROWS)
             .does("Merges HyperLogLogs into one.")
             .since("2.8.9", "O(N) where N is the number of keys, with a large factor")
-            .access(KeyAccess.MERGES, KeyAccess.READS)
+            .keyAccess(KeyAccess.MERGES, KeyAccess.READS)
             .by(named(this::pfmerge));
 
     /// Replies with OK.
     void pfmerge(Call call) {
         var sketches = call.hyperLogLogs();
-        call.expect((long) STEPS_TO_MERGE * call.count());
+        call.expectWork((long) STEPS_TO_MERGE * call.count());
         sketches.begin();
         for (int i = 1; i < call.count(); i++) {
             sketches.addToUnion(call.at(i), true);
         }
         open(call);
-        call.expect(sketches.stepsToMerge());
+        call.expectWork(sketches.stepsToMerge());
         sketches.mergeUnionInto(call.at(1));
         journal(call);
         call.reply().ok();
@@ -108,7 +108,7 @@ public final class HyperLogLogCommands implements Family {
     final Command pfdebug = writes("pfdebug subcommand key", GROWS, ADMIN)
             .does("Shows how a HyperLogLog is encoded: GETREG, DECODE, ENCODING, TODENSE.")
             .since("2.8.9", "N/A")
-            .access(KeyAccess.KEEPS)
+            .keyAccess(KeyAccess.KEEPS)
             .by(named(this::pfdebug));
 
     /// GETREG makes the HyperLogLog dense and replies with its registers, DECODE with the codes of a sparse one,
@@ -148,7 +148,7 @@ public final class HyperLogLogCommands implements Family {
 
     /// Replies with OK, or with a description of the error.
     void pfselftest(Call call) {
-        call.expect(Long.MAX_VALUE);
+        call.expectWork(Long.MAX_VALUE);
         var wrong = call.hyperLogLogs().selfTest();
         if (wrong != null) {
             throw CommandException.error("TESTFAILED " + wrong);

@@ -30,7 +30,7 @@ final class JournalledElements {
 
     /// Begins the next element; the caller then writes its words.
     RespWriter next(Slice element) {
-        call.memory().requireShortRecord((long) call.record().size() + key.length() + element.length());
+        call.memory().requireFitsInRecord((long) call.journalRecord().size() + key.length() + element.length());
         reserve(element);
         if (written % ELEMENTS_MAX == 0) {
             var record = call.journalAs(2 + words * Math.min(ELEMENTS_MAX, count - written));
@@ -38,12 +38,12 @@ final class JournalledElements {
             record.bulk(key);
         }
         written++;
-        return call.record();
+        return call.journalRecord();
     }
 
     /// Reserves room for the element, and for two more copies of the record: in a transaction and in the journal.
     private void reserve(Slice element) {
-        long missing = 2L * call.record().size() + 3L * element.length() - reservedBytes;
+        long missing = 2L * call.journalRecord().size() + 3L * element.length() - reservedBytes;
         if (missing >= STEP_BYTES) {
             call.memory().reserve(missing);
             reservedBytes += missing;

@@ -37,7 +37,7 @@ public final class KeyCommands implements Family {
             .does("Deletes keys.")
             .since("1.0.0", "O(N) where N is the number of keys; memory is freed at once")
             .tips("request_policy:multi_shard", "response_policy:agg_sum")
-            .access(KeyAccess.REMOVES)
+            .keyAccess(KeyAccess.REMOVES)
             .by(this::del);
 
     /// Replies with the number of keys that were deleted.
@@ -55,7 +55,7 @@ public final class KeyCommands implements Family {
             .does("Deletes keys, and frees the memory of large values in the background.")
             .since("4.0.0", "O(N) where N is the number of keys")
             .tips("request_policy:multi_shard", "response_policy:agg_sum")
-            .access(KeyAccess.REMOVES)
+            .keyAccess(KeyAccess.REMOVES)
             .by(this::unlink);
 
     /// Like [#del(Call)].
@@ -67,7 +67,7 @@ public final class KeyCommands implements Family {
             .does("Counts how many of the given keys exist.")
             .since("1.0.0", "O(N) where N is the number of keys")
             .tips("request_policy:multi_shard", "response_policy:agg_sum")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::exists);
 
     /// Replies with the count; a key named twice counts twice.
@@ -85,7 +85,7 @@ public final class KeyCommands implements Family {
             .does("Updates the last access time of keys, and counts those that exist.")
             .since("3.2.1", "O(N) where N is the number of keys")
             .tips("request_policy:multi_shard", "response_policy:agg_sum")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::touch);
 
     /// Replies with the count.
@@ -102,7 +102,7 @@ public final class KeyCommands implements Family {
     final Command type = reads("type key", FAST)
             .does("Returns the type of a key's value.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::type);
 
     /// Replies with the type's name; `none` if there is no key.
@@ -113,7 +113,7 @@ public final class KeyCommands implements Family {
     final Command rename = writes("rename key newkey:key")
             .does("Renames a key, and overwrites the new name.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.TAKES, KeyAccess.REPLACES)
+            .keyAccess(KeyAccess.TAKES, KeyAccess.REPLACES)
             .by(this::rename);
 
     /// Replies with OK.
@@ -128,7 +128,7 @@ public final class KeyCommands implements Family {
     final Command renamenx = writes("renamenx key newkey:key", FAST)
             .does("Renames a key unless the new name exists.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.TAKES, KeyAccess.CREATES)
+            .keyAccess(KeyAccess.TAKES, KeyAccess.CREATES)
             .by(this::renamenx);
 
     /// Replies with 1, or with 0 if the new name exists.
@@ -146,7 +146,7 @@ public final class KeyCommands implements Family {
     final Command copy = writes("copy source:key destination:key [DB destination-db:integer] [REPLACE]", GROWS)
             .does("Copies the value of a key to another key.")
             .since("6.2.0", "O(N) where N is the number of elements of a collection, O(1) for strings")
-            .access(KeyAccess.READS, KeyAccess.REPLACES)
+            .keyAccess(KeyAccess.READS, KeyAccess.REPLACES)
             .by(this::copy);
 
     /// Replies with 1, or with 0 if the source does not exist or, without REPLACE, if the target does.
@@ -157,7 +157,7 @@ public final class KeyCommands implements Family {
         while (options.next()) {
             if (options.is("REPLACE")) {
                 replace = true;
-            } else if (options.is("DB") && options.has(1)) {
+            } else if (options.is("DB") && options.hasMore(1)) {
                 database = databaseAt(call, options.value());
             } else {
                 throw SYNTAX;
@@ -169,7 +169,7 @@ public final class KeyCommands implements Family {
         if (database == call.session().db() && call.at(1).sameAs(call.at(2))) {
             throw SAME_OBJECT;
         }
-        call.expectValue(call.at(1), BYTES_COPIED_IN_A_STEP);
+        call.expectWorkOnValue(call.at(1), BYTES_COPIED_IN_A_STEP);
         if (call.keys().type(call.at(1)) != Type.STRING) { // the store announces the copy of a string
             long bytes = call.keys().memoryUsageBytes(call.at(1), Long.MAX_VALUE);
             call.memory().reserve(bytes + bytes / 4); // the copy of a tree may be less dense
@@ -191,7 +191,7 @@ public final class KeyCommands implements Family {
         }
         long number = index.toLong();
         if (number != (int) number) {
-            throw CommandException.NOT_AN_INT;
+            throw CommandException.OUT_OF_INT32_RANGE;
         }
         if (number < 0 || number >= databases.getAsInt()) {
             throw CommandException.DB_INDEX_OUT_OF_RANGE;
@@ -203,7 +203,7 @@ public final class KeyCommands implements Family {
     final Command move = writes("move key db:integer", FAST)
             .does("Moves a key to another database.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .by(this::move);
 
     /// Replies with 1, or with 0 if the key does not exist here or exists in the other database.
@@ -223,7 +223,7 @@ public final class KeyCommands implements Family {
     final Command swapdb = writes("swapdb index1:integer index2:integer", FAST)
             .does("Swaps two databases.")
             .since("4.0.0", "O(N) where N is the number of slots")
-            .also(Category.DANGEROUS)
+            .extraCategories(Category.DANGEROUS)
             .by(this::swapdb);
 
     /// Replies with OK.
@@ -235,7 +235,7 @@ public final class KeyCommands implements Family {
         if (!call.at(2).isLong()) {
             throw CommandException.SECOND_DB_INDEX_INVALID;
         }
-        call.control().exchange(databaseAt(call, call.at(1)), databaseAt(call, call.at(2)));
+        call.control().swapDatabases(databaseAt(call, call.at(1)), databaseAt(call, call.at(2)));
         call.reply().ok();
     }
 }

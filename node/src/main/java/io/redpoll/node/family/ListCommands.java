@@ -35,7 +35,7 @@ public final class ListCommands implements Family {
     final Command lpush = writes("lpush key element [element ...]", GROWS, FAST)
             .does("Adds elements at the front of a list.")
             .since("1.0.0", "O(1) for each element")
-            .access(KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.INSERTS)
             .by(this::lpush);
 
     /// Replies with the new length.
@@ -46,7 +46,7 @@ public final class ListCommands implements Family {
     final Command rpush = writes("rpush key element [element ...]", GROWS, FAST)
             .does("Adds elements at the end of a list.")
             .since("1.0.0", "O(1) for each element")
-            .access(KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.INSERTS)
             .by(this::rpush);
 
     /// Like [#lpush(Call)].
@@ -71,7 +71,7 @@ public final class ListCommands implements Family {
     final Command lpushx = writes("lpushx key element [element ...]", GROWS, FAST)
             .does("Adds elements at the front of a list, if it exists.")
             .since("2.2.0", "O(1) for each element")
-            .access(KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.INSERTS)
             .by(this::lpushx);
 
     /// Replies with the new length, 0 if there is no key.
@@ -82,7 +82,7 @@ public final class ListCommands implements Family {
     final Command rpushx = writes("rpushx key element [element ...]", GROWS, FAST)
             .does("Adds elements at the end of a list, if it exists.")
             .since("2.2.0", "O(1) for each element")
-            .access(KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.INSERTS)
             .by(this::rpushx);
 
     /// Like [#lpushx(Call)].
@@ -101,7 +101,7 @@ public final class ListCommands implements Family {
     final Command lpop = writes("lpop key [count]", FAST)
             .does("Removes and returns the first elements of a list.")
             .since("1.0.0", "O(N) where N is the number of elements taken")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::lpop);
 
     /// Replies with the element, nil if there is none; with a count, an array, nil if there is no key.
@@ -112,7 +112,7 @@ public final class ListCommands implements Family {
     final Command rpop = writes("rpop key [count]", FAST)
             .does("Removes and returns the last elements of a list.")
             .since("1.0.0", "O(N) where N is the number of elements taken")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::rpop);
 
     /// Like [#lpop(Call)].
@@ -158,7 +158,7 @@ public final class ListCommands implements Family {
     static void popMany(Call call, boolean atHead, long countMax) {
         var list = call.lists();
         int count = (int) Math.min(countMax, list.count());
-        call.expect(count);
+        call.expectWork(count);
         if (count > 0) {
             long bytes = 0;
             var popped = list.elementsFrom(atHead ? 0 : list.count() - count);
@@ -179,7 +179,7 @@ public final class ListCommands implements Family {
     final Command llen = reads("llen key", FAST)
             .does("Returns the number of elements of a list.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::llen);
 
     /// Replies with the number, 0 if there is no key.
@@ -215,7 +215,7 @@ public final class ListCommands implements Family {
     private static void expectPassing(Call call, long index) {
         long count = call.lists().count();
         long fromHead = index < 0 ? index + count : index;
-        call.expect(Math.min(fromHead, count - fromHead) / ELEMENTS_PASSED_IN_A_STEP);
+        call.expectWork(Math.min(fromHead, count - fromHead) / ELEMENTS_PASSED_IN_A_STEP);
     }
 
     final Command lset = writes("lset key index element", GROWS)
@@ -245,7 +245,7 @@ public final class ListCommands implements Family {
     final Command linsert = writes("linsert key <BEFORE|AFTER> pivot:string element", GROWS)
             .does("Inserts an element before or after another element of a list.")
             .since("2.2.0", "O(N) where N is the number of elements before the other")
-            .access(KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.INSERTS)
             .by(this::linsert);
 
     /// Replies with the new length, 0 if there is no key, -1 if the pivot is not in the list.
@@ -259,7 +259,7 @@ public final class ListCommands implements Family {
             call.reply().integer(0);
             return;
         }
-        call.expect(list.count() / ELEMENTS_COMPARED_IN_A_STEP);
+        call.expectWork(list.count() / ELEMENTS_COMPARED_IN_A_STEP);
         if (!list.insert(behind, call.at(3), call.at(4))) {
             call.reply().integer(-1);
         } else {
@@ -271,19 +271,19 @@ public final class ListCommands implements Family {
     final Command lrem = writes("lrem key count element")
             .does("Removes the elements of a list that are equal to a value.")
             .since("1.0.0", "O(N) where N is the number of elements of the list")
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::lrem);
 
     /// Replies with how many elements were removed. A positive `count` removes at most that many from the head, a
     /// negative `count` from the tail, and 0 removes all matches.
     void lrem(Call call) {
         long count = call.longAt(2);
-        if (count == Long.MIN_VALUE && !call.mustRun()) { // Redis 7.0 accepts it
-            throw CommandException.NOT_A_COUNT;
+        if (count == Long.MIN_VALUE && !call.cannotBeRefused()) { // Redis 7.0 accepts it
+            throw CommandException.COUNT_OUT_OF_RANGE;
         }
         var list = call.lists();
         list.openForWrite(call.at(1));
-        call.expect(list.count() / ELEMENTS_COMPARED_IN_A_STEP);
+        call.expectWork(list.count() / ELEMENTS_COMPARED_IN_A_STEP);
         long removed = list.remove(count >= 0, count == 0 ? Long.MAX_VALUE : magnitude(count), call.at(3));
         list.finishChanges(Event.LREM);
         call.reply().integer(removed);
@@ -312,7 +312,7 @@ public final class ListCommands implements Family {
             return;
         }
         long left = last - first + 1;
-        call.expect(left + Math.min(first, count - first) / ELEMENTS_PASSED_IN_A_STEP);
+        call.expectWork(left + Math.min(first, count - first) / ELEMENTS_PASSED_IN_A_STEP);
         call.reply().array((int) left);
         var elements = list.elementsFrom(first);
         do {
@@ -331,7 +331,7 @@ public final class ListCommands implements Family {
     final Command ltrim = writes("ltrim key start stop")
             .does("Removes all elements of a list outside a range of indexes.")
             .since("1.0.0", "O(N) where N is the number of chunks removed")
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::ltrim);
 
     /// Replies with OK.
@@ -342,7 +342,7 @@ public final class ListCommands implements Family {
         if (list.openForWrite(call.at(1))) {
             long first = first(start, list.count());
             long last = last(stop, list.count());
-            call.expect((list.count() - Math.max(0, last - first)) / ELEMENTS_PASSED_IN_A_STEP);
+            call.expectWork((list.count() - Math.max(0, last - first)) / ELEMENTS_PASSED_IN_A_STEP);
             list.trim(first, last);
             list.finishChanges(Event.LTRIM);
         }
@@ -363,17 +363,17 @@ public final class ListCommands implements Family {
         long compared = 0;
         for (var options = call.optionsFrom(3); options.next(); ) {
             if (options.is("RANK")) {
-                rank = options.number();
+                rank = options.nextLong();
                 if (rank == 0) {
                     throw CommandException.RANK_IS_ZERO;
                 }
                 if (rank == Long.MIN_VALUE) {
-                    throw CommandException.NOT_A_COUNT;
+                    throw CommandException.COUNT_OUT_OF_RANGE;
                 }
             } else if (options.is("COUNT")) {
-                count = options.naturalNumber(CommandException.COUNT_IS_NEGATIVE);
+                count = options.nextNonNegativeLong(CommandException.COUNT_IS_NEGATIVE);
             } else if (options.is("MAXLEN")) {
-                compared = options.naturalNumber(CommandException.MAXLEN_IS_NEGATIVE);
+                compared = options.nextNonNegativeLong(CommandException.MAXLEN_IS_NEGATIVE);
             } else {
                 throw SYNTAX;
             }
@@ -381,7 +381,7 @@ public final class ListCommands implements Family {
         var matches = new Matches(call, Math.abs(rank) - 1, count < 0 ? 1 : count);
         int mark = call.reply().size();
         call.lists().open(call.at(1));
-        call.expect(call.lists().count() / ELEMENTS_COMPARED_IN_A_STEP);
+        call.expectWork(call.lists().count() / ELEMENTS_COMPARED_IN_A_STEP);
         call.lists()
                 .visitMatchingIndexes(call.at(2), rank > 0, compared == 0 ? Long.MAX_VALUE : compared, matches::add);
         if (count >= 0) {
@@ -419,7 +419,7 @@ public final class ListCommands implements Family {
     final Command lmove = writes("lmove source:key destination:key <LEFT|RIGHT> <LEFT|RIGHT>", GROWS)
             .does("Moves an element from one list to another.")
             .since("6.2.0", "O(1)")
-            .access(KeyAccess.TAKES, KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.TAKES, KeyAccess.INSERTS)
             .by(this::lmove);
 
     /// Replies with the element, nil if the source is missing.
@@ -434,7 +434,7 @@ public final class ListCommands implements Family {
     final Command rpoplpush = writes("rpoplpush source:key destination:key", GROWS)
             .does("Moves the last element of a list to the front of another.")
             .since("1.2.0", "O(1)")
-            .access(KeyAccess.TAKES, KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.TAKES, KeyAccess.INSERTS)
             .by(this::rpoplpush);
 
     /// Like LMOVE with RIGHT and LEFT.
@@ -468,7 +468,7 @@ public final class ListCommands implements Family {
     final Command lmpop = writes("lmpop numkeys key [key ...] <LEFT|RIGHT> [COUNT count]")
             .does("Removes and returns elements of the first non-empty list.")
             .since("7.0.0", "O(N+M) where N is the number of keys and M the number of returned elements")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::lmpop);
 
     /// Replies with the key and an array of elements; nil if no key has any. Journalled as LPOP or RPOP.
@@ -497,7 +497,7 @@ public final class ListCommands implements Family {
             boolean atHead = isLeft(call.at(where));
             long count = 0;
             for (var options = call.optionsFrom(where + 1); options.next(); ) {
-                if (!options.is("COUNT") || count != 0 || !options.has(1)) {
+                if (!options.is("COUNT") || count != 0 || !options.hasMore(1)) {
                     throw SYNTAX;
                 }
                 var value = options.value();
@@ -515,7 +515,7 @@ public final class ListCommands implements Family {
                 return false;
             }
             long taken = Math.min(count, call.lists().count());
-            call.expect(taken);
+            call.expectWork(taken);
             var record = call.journalAs(3);
             record.bulk(atHead ? "LPOP" : "RPOP");
             record.bulk(key);

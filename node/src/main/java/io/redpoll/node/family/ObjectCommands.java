@@ -1,6 +1,6 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -24,16 +24,16 @@ public final class ObjectCommands implements Family {
         this.countsUses = countsUses;
     }
 
-    final Command object = holds("object")
+    final Command object = holdsSubcommands("object")
             .does("Commands about the internal representation of values.")
             .since("2.2.3", "Depends on the subcommand.")
-            .only();
+            .asContainer();
 
     final Command objectEncoding = reads("object|encoding key")
             .does("Returns the encoding of a key's value.")
             .since("2.2.3", "O(1)")
             .tips("nondeterministic_output")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::objectEncoding);
 
     /// Replies with Redis's name of the encoding, nil if there is no key.
@@ -50,7 +50,7 @@ public final class ObjectCommands implements Family {
             .does("Returns the reference count of a key's value.")
             .since("2.2.3", "O(1)")
             .tips("nondeterministic_output")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::objectRefcount);
 
     /// Replies with 1, because values are never shared here; nil if there is no key.
@@ -62,14 +62,14 @@ public final class ObjectCommands implements Family {
             .does("Returns the seconds since the last access to a key.")
             .since("2.2.3", "O(1)")
             .tips("nondeterministic_output")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::objectIdletime);
 
     /// Replies with whole seconds, nil if there is no key.
     void objectIdletime(Call call) {
         long seconds = call.keys().idleSeconds(call.at(2));
         if (seconds >= 0 && countsUses.getAsBoolean()) {
-            throw CommandException.USES_ARE_COUNTED;
+            throw CommandException.LFU_POLICY_SELECTED;
         }
         replyUnlessMissing(call, seconds);
     }
@@ -78,14 +78,14 @@ public final class ObjectCommands implements Family {
             .does("Returns the logarithmic access counter of a key.")
             .since("4.0.0", "O(1)")
             .tips("nondeterministic_output")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::objectFreq);
 
     /// Replies with a number from 0 to 255, nil if there is no key.
     void objectFreq(Call call) {
         int uses = call.keys().frequency(call.at(2));
         if (uses >= 0 && !countsUses.getAsBoolean()) {
-            throw CommandException.USES_ARE_NOT_COUNTED;
+            throw CommandException.LFU_POLICY_NOT_SELECTED;
         }
         replyUnlessMissing(call, uses);
     }
@@ -99,8 +99,8 @@ public final class ObjectCommands implements Family {
     }
 
     final Command objectHelp = runs("object|help", LOADING, STALE)
-            .does(CommandHelp.SENTENCE)
+            .does(CommandHelp.SUMMARY)
             .since("6.2.0", "O(1)")
-            .also(Category.KEYSPACE)
+            .extraCategories(Category.KEYSPACE)
             .by(CommandHelp::run);
 }

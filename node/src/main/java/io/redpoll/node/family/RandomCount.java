@@ -23,7 +23,7 @@ final class RandomCount {
     static long of(Call call, int index, boolean inPairs) {
         long count = call.longAt(index);
         if (count == Long.MIN_VALUE) {
-            throw CommandException.NOT_A_COUNT;
+            throw CommandException.COUNT_OUT_OF_RANGE;
         }
         if (inPairs && Math.abs(count) > Long.MAX_VALUE / 2) {
             throw CommandException.OUT_OF_RANGE;
@@ -34,7 +34,7 @@ final class RandomCount {
     /// Whether `count` different elements of a key should be drawn one by one, instead of iterating over `all` of them.
     static boolean shouldDrawOneByOne(Call call, long count, int all) {
         boolean shouldDrawOneByOne = count <= all / FEW_OF;
-        call.expect(shouldDrawOneByOne ? count * STEPS_TO_REPEAT : all);
+        call.expectWork(shouldDrawOneByOne ? count * STEPS_TO_REPEAT : all);
         return shouldDrawOneByOne;
     }
 
@@ -45,7 +45,7 @@ final class RandomCount {
         if (count < -REPEATED_MAX) {
             throw CommandException.OUT_OF_RANGE;
         }
-        call.expect(-count * STEPS_TO_REPEAT);
+        call.expectWork(-count * STEPS_TO_REPEAT);
         return (int) -count;
     }
 }

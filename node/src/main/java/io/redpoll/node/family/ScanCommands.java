@@ -35,7 +35,7 @@ public final class ScanCommands implements Family {
     void scan(Call call) {
         int[] type = {ANY_TYPE};
         var options = ScanOptions.read(call, 1, other -> {
-            boolean isType = other.is("TYPE") && other.has(1);
+            boolean isType = other.is("TYPE") && other.hasMore(1);
             if (isType) {
                 type[0] = typeOf(other.value());
             }
@@ -60,12 +60,12 @@ public final class ScanCommands implements Family {
             .does("Returns all keys whose names match a pattern.")
             .since("1.0.0", "O(N) where N is the number of keys of the database")
             .tips("request_policy:all_shards", "nondeterministic_output_order")
-            .also(Category.DANGEROUS)
+            .extraCategories(Category.DANGEROUS)
             .by(this::keys);
 
     /// Replies with an array of keys, in no order.
     void keys(Call call) {
-        call.expect(STEPS_FOR_A_KEY * call.keys().count());
+        call.expectWork(STEPS_FOR_A_KEY * call.keys().count());
         var reply = call.reply();
         int mark = reply.size();
         var found = new Filter(call, new NamePattern(call, call.at(1), false), ANY_TYPE, reply::bulk);

@@ -42,10 +42,10 @@ record ScanOptions(long cursor, @Nullable NamePattern pattern, int count) {
         int count = COUNT;
         var options = call.optionsFrom(index);
         while (options.next()) {
-            if (options.is("MATCH") && options.has(1)) {
+            if (options.is("MATCH") && options.hasMore(1)) {
                 pattern = new NamePattern(call, options.value(), false);
-            } else if (options.is("COUNT") && options.has(1)) {
-                long number = options.number();
+            } else if (options.is("COUNT") && options.hasMore(1)) {
+                long number = options.nextLong();
                 if (number < 1) {
                     throw SYNTAX;
                 }
@@ -54,7 +54,7 @@ record ScanOptions(long cursor, @Nullable NamePattern pattern, int count) {
                 throw refusal(options);
             }
         }
-        call.expect(count);
+        call.expectWork(count);
         return new ScanOptions(cursor, pattern, count);
     }
 

@@ -52,7 +52,7 @@ public final class SetAlgebraCommands implements Family {
     final Command sinterstore = writes("sinterstore destination:key key [key ...]", GROWS)
             .does("Stores the intersection of several sets.")
             .since("1.0.0", "O(N*M) where N is the size of the smallest set and M the number of sets")
-            .access(KeyAccess.UPDATES, KeyAccess.READS)
+            .keyAccess(KeyAccess.UPDATES, KeyAccess.READS)
             .by(this::sinterstore);
 
     /// Replies with how many members were stored.
@@ -81,7 +81,7 @@ public final class SetAlgebraCommands implements Family {
         long limit = 0;
         var options = call.optionsFrom(2 + keys);
         while (options.next()) {
-            if (!options.is("LIMIT") || !options.has(1)) {
+            if (!options.is("LIMIT") || !options.hasMore(1)) {
                 throw SYNTAX;
             }
             var value = options.value();
@@ -116,7 +116,7 @@ public final class SetAlgebraCommands implements Family {
     final Command sunionstore = writes("sunionstore destination:key key [key ...]", GROWS)
             .does("Stores the union of several sets.")
             .since("1.0.0", "O(N) where N is the number of members of all sets")
-            .access(KeyAccess.REPLACES, KeyAccess.READS)
+            .keyAccess(KeyAccess.REPLACES, KeyAccess.READS)
             .by(this::sunionstore);
 
     /// Replies with how many members were stored.
@@ -148,7 +148,7 @@ public final class SetAlgebraCommands implements Family {
     final Command sdiffstore = writes("sdiffstore destination:key key [key ...]", GROWS)
             .does("Stores the difference of several sets: members that only the first has.")
             .since("1.0.0", "O(N) where N is the number of members of all sets")
-            .access(KeyAccess.REPLACES, KeyAccess.READS)
+            .keyAccess(KeyAccess.REPLACES, KeyAccess.READS)
             .by(this::sdiffstore);
 
     /// Replies with how many members were stored.
@@ -180,7 +180,7 @@ public final class SetAlgebraCommands implements Family {
         for (int i = 1; i < keys; i++) {
             smallest = sets.memberCount(i) < sets.memberCount(smallest) ? i : smallest;
         }
-        call.expect((long) keys * sets.memberCount(smallest));
+        call.expectWork((long) keys * sets.memberCount(smallest));
         sets.beginIteration(smallest);
         long bytes = 0;
         while (sets.next()) {
@@ -203,7 +203,7 @@ public final class SetAlgebraCommands implements Family {
         for (int i = 0; i < sets.sourceCount(); i++) {
             members += sets.memberCount(i);
         }
-        call.expect(STEPS_TO_UNITE * members);
+        call.expectWork(STEPS_TO_UNITE * members);
         long bytes = 0;
         for (int i = 0; i < sets.sourceCount(); i++) {
             sets.beginIteration(i);
@@ -218,7 +218,7 @@ public final class SetAlgebraCommands implements Family {
 
     private static void subtract(Call call, int first, Members result) {
         var sets = sets(call, first, call.count() - first);
-        call.expect((long) sets.sourceCount() * sets.memberCount(0));
+        call.expectWork((long) sets.sourceCount() * sets.memberCount(0));
         sets.visitDifference(call::expectBytes, result::visit);
     }
 }

@@ -33,7 +33,7 @@ public final class SetCommands implements Family {
     final Command sadd = writes("sadd key member [member ...]", GROWS, FAST)
             .does("Adds members to a set.")
             .since("1.0.0", "O(N) where N is the number of members to add")
-            .access(KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.INSERTS)
             .by(this::sadd);
 
     /// Replies with how many of the members are new.
@@ -53,7 +53,7 @@ public final class SetCommands implements Family {
     final Command srem = writes("srem key member [member ...]", FAST)
             .does("Removes members from a set.")
             .since("1.0.0", "O(N) where N is the number of members to remove")
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::srem);
 
     /// Replies with the number of members that were removed.
@@ -73,7 +73,7 @@ public final class SetCommands implements Family {
     final Command scard = reads("scard key", FAST)
             .does("Returns the number of members of a set.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::scard);
 
     /// Replies with the number of members, 0 if there is no key.
@@ -86,7 +86,7 @@ public final class SetCommands implements Family {
     final Command sismember = reads("sismember key member", FAST)
             .does("Checks whether a set has a member.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::sismember);
 
     /// Replies with 1 or 0.
@@ -125,7 +125,7 @@ public final class SetCommands implements Family {
             return;
         }
         var members = set.elements();
-        call.expect(members.count());
+        call.expectWork(members.count());
         call.reply().set(members.count());
         while (members.next()) {
             call.reply().bulk(members.name());
@@ -155,7 +155,7 @@ public final class SetCommands implements Family {
     final Command smove = writes("smove source:key destination:key member", FAST)
             .does("Moves a member from one set to another.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.TAKES, KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.TAKES, KeyAccess.INSERTS)
             .by(this::smove);
 
     /// Replies with 1, or 0 if the source does not have the member.
@@ -187,7 +187,7 @@ public final class SetCommands implements Family {
             .does("Removes and returns random members of a set.")
             .since("1.0.0", "O(N) where N is the number of members to remove")
             .tips("nondeterministic_output")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::spop);
 
     /// Replies with the member, nil if there is no key; with a count, a set of at most that many. Journalled as SREM,
@@ -209,8 +209,8 @@ public final class SetCommands implements Family {
         call.expectReply(member.length(), 1);
         call.reply().bulk(member);
         call.journalAs(3).bulk(JournalKeywords.SREM);
-        call.record().bulk(call.at(1));
-        call.record().bulk(member);
+        call.journalRecord().bulk(call.at(1));
+        call.journalRecord().bulk(member);
         set.remove(member);
         set.finishChanges(Event.SPOP);
     }
@@ -229,7 +229,7 @@ public final class SetCommands implements Family {
             return;
         }
         int wanted = (int) Math.min(count, set.count());
-        call.expect((long) STEPS_TO_POP * wanted);
+        call.expectWork((long) STEPS_TO_POP * wanted);
         if (wanted < set.count()) {
             try (var chosen = call.setBuilder().begin()) {
                 choose(call, set, wanted, chosen);
@@ -246,7 +246,7 @@ public final class SetCommands implements Family {
             reply(call, wanted, set::elements);
             set.clear();
             call.journalAs(2).bulk(JournalKeywords.DEL);
-            call.record().bulk(key);
+            call.journalRecord().bulk(key);
         }
         set.finishChanges(Event.SPOP);
     }
@@ -263,7 +263,7 @@ public final class SetCommands implements Family {
                 return;
             }
             chosen.clear();
-            call.expect(set.count());
+            call.expectWork(set.count());
         }
         var choice = RandomChoice.of(call, set.count(), wanted);
         var all = set.elements();
@@ -339,7 +339,7 @@ public final class SetCommands implements Family {
                 }
             }
             call.reply().truncate(mark);
-            call.expect(set.count());
+            call.expectWork(set.count());
         }
         var chosen = RandomChoice.of(call, set.count(), count);
         call.reply().array(chosen.count());

@@ -92,10 +92,10 @@ public final class SortCommands implements Family {
     final Command sort = writes("sort" + OPTIONS + " [STORE destination:key]", GROWS)
             .does("Sorts the elements of a list, set or sorted set.")
             .since("1.0.0", "O(N+M*log(M)) where N is the number of elements and M of those returned")
-            .access(KeyAccess.READS, KeyAccess.READS, KeyAccess.REPLACES)
-            .keys(SortCommands::keysOfSort)
-            .also(SET, SORTEDSET, DANGEROUS)
-            .looksElsewhere()
+            .keyAccess(KeyAccess.READS, KeyAccess.READS, KeyAccess.REPLACES)
+            .keysFoundBy(SortCommands::keysOfSort)
+            .extraCategories(SET, SORTEDSET, DANGEROUS)
+            .usesUndeclaredKeys()
             .by(this::sort);
 
     /// Replies with an array; with STORE, the number of elements stored, journalled as DEL and RPUSH.
@@ -113,9 +113,9 @@ public final class SortCommands implements Family {
     final Command sortRo = reads("sort_ro" + OPTIONS)
             .does("Sorts the elements of a list, set or sorted set. Cannot store the result.")
             .since("7.0.0", "O(N+M*log(M)) where N is the number of elements and M of those returned")
-            .keys(SortCommands::keyOfSortRo)
-            .also(SET, SORTEDSET, DANGEROUS)
-            .looksElsewhere()
+            .keysFoundBy(SortCommands::keyOfSortRo)
+            .extraCategories(SET, SORTEDSET, DANGEROUS)
+            .usesUndeclaredKeys()
             .by(this::sortRo);
 
     /// Replies with an array.
@@ -153,7 +153,7 @@ public final class SortCommands implements Family {
     }
 
     private SortOptions read(Call call, boolean mayStore) {
-        call.requireShort(2);
+        call.requireArgumentsFitHeap(2);
         var wanted = new SortOptions();
         var options = call.optionsFrom(2);
         while (options.next()) {
@@ -163,18 +163,18 @@ public final class SortCommands implements Family {
                 wanted.descending = true;
             } else if (options.is("ALPHA")) {
                 wanted.alpha = true;
-            } else if (options.is("LIMIT") && options.has(2)) {
-                wanted.offset = options.number();
-                wanted.count = options.number();
-            } else if (mayStore && options.is("STORE") && options.has(1)) {
+            } else if (options.is("LIMIT") && options.hasMore(2)) {
+                wanted.offset = options.nextLong();
+                wanted.count = options.nextLong();
+            } else if (mayStore && options.is("STORE") && options.hasMore(1)) {
                 wanted.storeAt = options.value();
-            } else if (options.is("BY") && options.has(1)) {
+            } else if (options.is("BY") && options.hasMore(1)) {
                 wanted.by = new SortPattern(options.value());
                 requireSameSlot(call, wanted.by, "BY");
                 if (wanted.by.hasStar()) {
                     requireRightToReadAll(call, "BY");
                 }
-            } else if (options.is("GET") && options.has(1)) {
+            } else if (options.is("GET") && options.hasMore(1)) {
                 var get = new SortPattern(options.value());
                 requireSameSlot(call, get, "GET");
                 requireRightToReadAll(call, "GET");
@@ -213,9 +213,9 @@ public final class SortCommands implements Family {
         // and such results must be the same on all nodes (sort.c).
         boolean mustSort = wanted.keepsOrder()
                 && type == Type.SET
-                && (wanted.storeAt != null || call.session().isOfScript());
+                && (wanted.storeAt != null || call.session().isScriptSession());
         boolean keeps = wanted.keepsOrder() && !mustSort;
-        var rows = new SortRows(wanted.alpha || mustSort, wanted.descending, call.memory()::requireBuffer);
+        var rows = new SortRows(wanted.alpha || mustSort, wanted.descending, call.memory()::requireRoomForBuffer);
         boolean done = false;
         try {
             gather(call, key, wanted.gets.size(), rows);
@@ -239,8 +239,8 @@ public final class SortCommands implements Family {
         if (elements == null) {
             return;
         }
-        call.expect((long) (STEPS_FOR_AN_ELEMENT + gets) * elements.count());
-        long patternBytes = call.bytesFrom(2);
+        call.expectWork((long) (STEPS_FOR_AN_ELEMENT + gets) * elements.count());
+        long patternBytes = call.argumentBytesFrom(2);
         long bytes = 0;
         while (elements.next()) {
             bytes += (1L + gets) * elements.name().length() + patternBytes; // each pattern makes a key of it
@@ -309,7 +309,7 @@ public final class SortCommands implements Family {
     /// Stores the result as a list. The values are copied before the target key is replaced, because they may come from
     /// that key.
     private static void store(Call call, SortOptions wanted, SortRows rows, Slice target) {
-        try (var values = new SortRows(true, false, call.memory()::requireBuffer)) {
+        try (var values = new SortRows(true, false, call.memory()::requireRoomForBuffer)) {
             var none = new Slice();
             forEach(call, wanted, rows, value -> {
                 values.add(value == null ? none : value);
@@ -336,7 +336,7 @@ public final class SortCommands implements Family {
     /// a record.
     private static void journal(Call call, SortRows values, Slice target) {
         call.journalAs(2).bulk(JournalKeywords.DEL);
-        call.record().bulk(target);
+        call.journalRecord().bulk(target);
         var journalled = new JournalledElements(call, JournalKeywords.RPUSH, target, values.count(), 1);
         for (int i = 0; i < values.count(); i++) {
             journalled.next(values.element(i)).bulk(values.element(i));

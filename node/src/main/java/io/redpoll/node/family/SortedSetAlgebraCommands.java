@@ -66,9 +66,9 @@ public final class SortedSetAlgebraCommands implements Family {
             sources = sources(call, numkeys + 1, keys, isStored);
             var options = call.optionsFrom(numkeys + keys + 1);
             while (options.next()) {
-                if (operation != Operation.DIFF && options.is("WEIGHTS") && options.has(keys)) {
+                if (operation != Operation.DIFF && options.is("WEIGHTS") && options.hasMore(keys)) {
                     weights = weights(options, keys);
-                } else if (operation != Operation.DIFF && options.is("AGGREGATE") && options.has(1)) {
+                } else if (operation != Operation.DIFF && options.is("AGGREGATE") && options.hasMore(1)) {
                     aggregate = aggregate(options);
                 } else if (!isStored && options.is("WITHSCORES")) {
                     withScores = true;
@@ -78,7 +78,7 @@ public final class SortedSetAlgebraCommands implements Family {
             }
             var numbers = IntStream.range(0, keys);
             order = operation == Operation.DIFF ? numbers.toArray() : bySize(numbers);
-            call.expect(STEPS_FOR_A_MEMBER * membersLookedAt());
+            call.expectWork(STEPS_FOR_A_MEMBER * membersLookedAt());
         }
 
         /// Orders the sets from the smallest to the largest, as Redis does, because the order of additions changes the
@@ -269,7 +269,7 @@ public final class SortedSetAlgebraCommands implements Family {
     final Command zunionstore = writes("zunionstore destination:key numkeys key [key ...] " + OPTIONS, GROWS)
             .does("Stores the union of several sorted sets.")
             .since("2.0.0", LINEAR_COST)
-            .access(KeyAccess.REPLACES, KeyAccess.READS)
+            .keyAccess(KeyAccess.REPLACES, KeyAccess.READS)
             .by(this::zunionstore);
 
     /// Replies with how many members were stored; if there are none, the destination is deleted.
@@ -280,7 +280,7 @@ public final class SortedSetAlgebraCommands implements Family {
     final Command zinterstore = writes("zinterstore destination:key numkeys key [key ...] " + OPTIONS, GROWS)
             .does("Stores the intersection of several sorted sets.")
             .since("2.0.0", INTER_COST)
-            .access(KeyAccess.REPLACES, KeyAccess.READS)
+            .keyAccess(KeyAccess.REPLACES, KeyAccess.READS)
             .by(this::zinterstore);
 
     /// Like [#zunionstore(Call)].
@@ -291,7 +291,7 @@ public final class SortedSetAlgebraCommands implements Family {
     final Command zdiffstore = writes("zdiffstore destination:key numkeys key [key ...]", GROWS)
             .does("Stores the difference of several sorted sets: members that only the first has.")
             .since("6.2.0", LINEAR_COST)
-            .access(KeyAccess.REPLACES, KeyAccess.READS)
+            .keyAccess(KeyAccess.REPLACES, KeyAccess.READS)
             .by(this::zdiffstore);
 
     /// Like [#zunionstore(Call)].
@@ -313,8 +313,9 @@ public final class SortedSetAlgebraCommands implements Family {
         for (int i = 1; i < keys; i++) {
             smallest = sources.memberCount(i) < sources.memberCount(smallest) ? i : smallest;
         }
-        call.expect((long) keys * sources.memberCount(smallest));
-        call.expectValue(call.at(2 + smallest), Math.max(1, BYTES_HASHED_IN_A_STEP / keys)); // members may be long
+        call.expectWork((long) keys * sources.memberCount(smallest));
+        call.expectWorkOnValue(
+                call.at(2 + smallest), Math.max(1, BYTES_HASHED_IN_A_STEP / keys)); // members may be long
         long count = 0;
         sources.beginIteration(smallest);
         while ((limit == 0 || count < limit) && sources.next()) {
@@ -332,7 +333,7 @@ public final class SortedSetAlgebraCommands implements Family {
         long limit = 0;
         var options = call.optionsFrom(index);
         while (options.next()) {
-            if (!options.is("LIMIT") || !options.has(1)) {
+            if (!options.is("LIMIT") || !options.hasMore(1)) {
                 throw SYNTAX;
             }
             var value = options.value();

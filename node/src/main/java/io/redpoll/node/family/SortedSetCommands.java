@@ -4,8 +4,8 @@ import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.GROWS;
-import static io.redpoll.node.error.CommandException.GT_LT_NX;
-import static io.redpoll.node.error.CommandException.INCR_SINGLE_PAIR;
+import static io.redpoll.node.error.CommandException.GT_LT_NX_CONFLICT;
+import static io.redpoll.node.error.CommandException.INCR_NEEDS_SINGLE_PAIR;
 import static io.redpoll.node.error.CommandException.NX_AND_XX;
 import static io.redpoll.node.error.CommandException.RESULT_NOT_A_NUMBER;
 import static io.redpoll.node.error.CommandException.SYNTAX;
@@ -87,10 +87,10 @@ public final class SortedSetCommands implements Family {
             throw NX_AND_XX;
         }
         if (Integer.bitCount(flags & (GT | LT | NX)) > 1) {
-            throw GT_LT_NX;
+            throw GT_LT_NX_CONFLICT;
         }
         if ((flags & INCR) != 0 && words > 2) {
-            throw INCR_SINGLE_PAIR;
+            throw INCR_NEEDS_SINGLE_PAIR;
         }
     }
 
@@ -148,7 +148,7 @@ public final class SortedSetCommands implements Family {
     final Command zincrby = writes("zincrby key increment:integer member", GROWS, FAST)
             .does("Increases the score of a member; a missing member counts as 0.")
             .since("1.2.0", "O(log(N)) where N is the number of members of the sorted set")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .by(this::zincrby);
 
     /// Replies with the new score.
@@ -159,7 +159,7 @@ public final class SortedSetCommands implements Family {
     final Command zrem = writes("zrem key member [member ...]", FAST)
             .does("Removes members of a sorted set.")
             .since("1.2.0", "O(M*log(N)) where M is the number of members to remove and N that of all members")
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::zrem);
 
     /// Replies with the number of members that were removed.
@@ -179,7 +179,7 @@ public final class SortedSetCommands implements Family {
     final Command zcard = reads("zcard key", FAST)
             .does("Returns the number of members of a sorted set.")
             .since("1.2.0", "O(1)")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::zcard);
 
     /// Replies with the number, 0 if there is no key.

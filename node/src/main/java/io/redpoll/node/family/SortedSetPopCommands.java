@@ -36,7 +36,7 @@ public final class SortedSetPopCommands implements Family {
     final Command zpopmin = writes("zpopmin key [count]", FAST)
             .does("Removes and returns the members with the smallest scores.")
             .since("5.0.0", "O(log(N)*M) where N is the number of members and M that of those removed")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::zpopmin);
 
     /// Replies with an array of members and scores, in pairs if there is a count and the protocol is RESP3; empty if
@@ -48,7 +48,7 @@ public final class SortedSetPopCommands implements Family {
     final Command zpopmax = writes("zpopmax key [count]", FAST)
             .does("Removes and returns the members with the greatest scores.")
             .since("5.0.0", "O(log(N)*M) where N is the number of members and M that of those removed")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::zpopmax);
 
     /// Like [#zpopmin(Call)].
@@ -75,7 +75,7 @@ public final class SortedSetPopCommands implements Family {
     }
 
     static void expectPopping(Call call, SortedSets set, int popped, boolean max) {
-        call.expect((long) STEPS_TO_POP * popped);
+        call.expectWork((long) STEPS_TO_POP * popped);
         set.beginIteration(max ? set.count() - 1 : 0, max);
         long bytes = 0;
         for (int i = 0; i < popped && set.next(); i++) {
@@ -104,7 +104,7 @@ public final class SortedSetPopCommands implements Family {
     final Command zmpop = writes("zmpop numkeys key [key ...] MIN|MAX [COUNT count]")
             .does("Removes and returns members of the first non-empty sorted set.")
             .since("7.0.0", "O(K)+O(M*log(N)) where K is the number of keys, N of members and M of those removed")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::zmpop);
 
     /// Replies with an array of the key and of an array of pairs; nil if there is no key. Journalled as ZPOPMIN or
@@ -163,7 +163,7 @@ public final class SortedSetPopCommands implements Family {
             long count = -1;
             var options = call.optionsFrom(index);
             while (options.next()) {
-                if (count >= 0 || !options.is("COUNT") || !options.has(1)) {
+                if (count >= 0 || !options.is("COUNT") || !options.hasMore(1)) {
                     throw SYNTAX;
                 }
                 var value = options.value();
@@ -220,7 +220,7 @@ public final class SortedSetPopCommands implements Family {
     }
 
     private static void choose(Call call, SortedSets set, long count, boolean withScores) {
-        call.expect(Math.min(count, set.count()));
+        call.expectWork(Math.min(count, set.count()));
         var choice = RandomChoice.of(call, set.count(), count);
         Score.begin(call, choice.count(), withScores);
         if (choice.count() > set.count() / FEW_OF) {

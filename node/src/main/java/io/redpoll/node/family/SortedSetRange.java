@@ -1,8 +1,8 @@
 package io.redpoll.node.family;
 
+import static io.redpoll.node.error.CommandException.INVALID_SCORE_RANGE;
 import static io.redpoll.node.error.CommandException.NOT_AN_INTEGER;
 import static io.redpoll.node.error.CommandException.NOT_A_LEX_RANGE;
-import static io.redpoll.node.error.CommandException.NOT_A_RANGE;
 
 import io.redpoll.node.store.SortedSets;
 import io.redpoll.platform.bytes.Doubles;
@@ -73,7 +73,7 @@ final class SortedSetRange {
         int skipped = isOpen ? 1 : 0;
         double score = Doubles.parseLeniently(end.address() + skipped, end.length() - skipped);
         if (Double.isNaN(score)) {
-            throw NOT_A_RANGE;
+            throw INVALID_SCORE_RANGE;
         }
         return score;
     }

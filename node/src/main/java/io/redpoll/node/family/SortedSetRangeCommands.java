@@ -4,9 +4,9 @@ import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.GROWS;
-import static io.redpoll.node.error.CommandException.LIMIT_WITHOUT_RANGE;
-import static io.redpoll.node.error.CommandException.SCORES_BY_LEX;
+import static io.redpoll.node.error.CommandException.LIMIT_NEEDS_BYSCORE_OR_BYLEX;
 import static io.redpoll.node.error.CommandException.SYNTAX;
+import static io.redpoll.node.error.CommandException.WITHSCORES_WITH_BYLEX;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -51,9 +51,9 @@ public final class SortedSetRangeCommands implements Family {
             while (options.next()) {
                 if (mayShowScores && options.is("WITHSCORES")) {
                     wanted.withScores = true;
-                } else if (options.is("LIMIT") && options.has(2)) {
-                    wanted.offset = options.number();
-                    wanted.limit = options.number();
+                } else if (options.is("LIMIT") && options.hasMore(2)) {
+                    wanted.offset = options.nextLong();
+                    wanted.limit = options.nextLong();
                     wanted.isLimited = true;
                 } else if (isOpen && options.is("REV")) {
                     wanted.fromEnd = true;
@@ -66,11 +66,11 @@ public final class SortedSetRangeCommands implements Family {
                 }
             }
             if (wanted.by == By.RANK && wanted.limit != -1) {
-                throw LIMIT_WITHOUT_RANGE;
+                throw LIMIT_NEEDS_BYSCORE_OR_BYLEX;
             }
             wanted.isLimited &= wanted.by != By.RANK;
             if (wanted.withScores && wanted.by == By.LEX) {
-                throw SCORES_BY_LEX;
+                throw WITHSCORES_WITH_BYLEX;
             }
             return wanted;
         }
@@ -100,7 +100,7 @@ public final class SortedSetRangeCommands implements Family {
         var set = call.sortedSets();
         set.open(call.at(1));
         wanted.find(call, range);
-        call.expect(range.count());
+        call.expectWork(range.count());
         Score.begin(call, range.count(), wanted.withScores);
         set.beginIteration(wanted.fromEnd ? range.last() : range.from(), wanted.fromEnd);
         for (long left = range.count(); left > 0 && set.next(); left--) {
@@ -174,7 +174,7 @@ public final class SortedSetRangeCommands implements Family {
                     "zrangestore dst:key src:key min max [BYSCORE|BYLEX] [REV] [LIMIT offset count]", GROWS)
             .does("Stores the members of a range at another key.")
             .since("6.2.0", "O(log(N)+M*log(M)) where N is the number of members and M that of those in the range")
-            .access(KeyAccess.REPLACES, KeyAccess.READS)
+            .keyAccess(KeyAccess.REPLACES, KeyAccess.READS)
             .by(this::zrangestore);
 
     /// Replies with how many members were stored; if there are none, the destination is deleted.
@@ -184,7 +184,7 @@ public final class SortedSetRangeCommands implements Family {
         var set = call.sortedSets();
         set.openForWrite(call.at(2));
         wanted.find(call, range);
-        call.expect(STEPS_TO_STORE * range.count());
+        call.expectWork(STEPS_TO_STORE * range.count());
         journalRanksIfUndefined(call, "ZRANGESTORE", 2, wanted.by, range);
         try (var result = set.beginResult()) {
             set.beginIteration(range.from(), false);
@@ -229,7 +229,7 @@ public final class SortedSetRangeCommands implements Family {
     final Command zremrangebyrank = writes("zremrangebyrank key start stop")
             .does("Removes the members of a range of ranks.")
             .since("2.0.0", LOG_M)
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::zremrangebyrank);
 
     /// Replies with how many members were removed.
@@ -240,7 +240,7 @@ public final class SortedSetRangeCommands implements Family {
     final Command zremrangebyscore = writes("zremrangebyscore key min:double max:double")
             .does("Removes the members of a range of scores.")
             .since("1.2.0", LOG_M)
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::zremrangebyscore);
 
     /// Replies with how many members were removed.
@@ -251,7 +251,7 @@ public final class SortedSetRangeCommands implements Family {
     final Command zremrangebylex = writes("zremrangebylex key min max")
             .does("Removes the members of a range of names, if all scores are equal.")
             .since("2.8.9", LOG_M)
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::zremrangebylex);
 
     /// Replies with how many members were removed.
@@ -264,7 +264,7 @@ public final class SortedSetRangeCommands implements Family {
         var set = call.sortedSets();
         set.openForWrite(call.at(1));
         range.find(set);
-        call.expect(range.count());
+        call.expectWork(range.count());
         journalRanksIfUndefined(call, "ZREMRANGEBYRANK", 1, by, range);
         set.removeRange(range.from(), range.count());
         set.finishChanges(event);

@@ -143,7 +143,7 @@ public final class StreamCommands implements Family {
             return last.next();
         }
         if (!id.isAfter(last)) {
-            throw CommandException.STREAM_ID_NOT_NEXT;
+            throw CommandException.STREAM_ID_TOO_SMALL;
         }
         return id;
     }
@@ -168,7 +168,7 @@ public final class StreamCommands implements Family {
             .does("Deletes the oldest entries of a stream.")
             .since("5.0.0", "O(N) where N is the number of deleted entries")
             .tips("nondeterministic_output")
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::xtrim);
 
     /// Replies with the number of entries that were removed. Journalled with the remaining length if the trim was
@@ -193,7 +193,7 @@ public final class StreamCommands implements Family {
     final Command xlen = reads("xlen key", FAST)
             .does("Returns the number of entries of a stream.")
             .since("5.0.0", "O(1)")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::xlen);
 
     /// Replies with the number, 0 if there is no key.
@@ -227,10 +227,10 @@ public final class StreamCommands implements Family {
         long count = -1;
         var options = call.optionsFrom(4);
         while (options.next()) {
-            if (!options.is("COUNT") || !options.has(1)) {
+            if (!options.is("COUNT") || !options.hasMore(1)) {
                 throw SYNTAX;
             }
-            count = Math.max(0, options.number());
+            count = Math.max(0, options.nextLong());
         }
         var stream = call.streams();
         if (!stream.open(call.at(1))) {
@@ -248,7 +248,7 @@ public final class StreamCommands implements Family {
     final Command xdel = writes("xdel key id [id ...]", FAST)
             .does("Deletes entries of a stream.")
             .since("5.0.0", "O(1) for each entry")
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::xdel);
 
     /// Replies with the number of entries that were deleted.
@@ -259,7 +259,7 @@ public final class StreamCommands implements Family {
             return;
         }
         var ids = idsFrom(call, 2, call.count());
-        call.expect(ids.length * stream.lookupSteps());
+        call.expectWork(ids.length * stream.lookupSteps());
         int deleted = 0;
         for (var id : ids) {
             if (stream.delete(id)) {
@@ -282,7 +282,7 @@ public final class StreamCommands implements Family {
     final Command xdelex = writes("xdelex key [KEEPREF|DELREF|ACKED] IDS numids:integer id [id ...]", FAST)
             .does("Deletes entries of a stream, with a choice for entries that consumer groups refer to.")
             .since("8.2.0", "O(1) for each entry and group")
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::xdelex);
 
     /// Replies with an array with a number for each id: −1 if there is no such entry, 1 if it was deleted, 2 if a group
@@ -294,7 +294,7 @@ public final class StreamCommands implements Family {
         if (exists && asked.references != References.KEEP) {
             StreamTrimOptions.expectLookups(call, asked.ids.length);
         } else if (exists) {
-            call.expect(asked.ids.length * stream.lookupSteps());
+            call.expectWork(asked.ids.length * stream.lookupSteps());
         }
         call.reply().array(asked.ids.length);
         for (var id : asked.ids) {
@@ -351,7 +351,7 @@ public final class StreamCommands implements Family {
                         throw CommandException.NUMIDS_NOT_POSITIVE;
                     }
                     if (count > call.count() - at - 2) {
-                        throw CommandException.NUMIDS_NOT_ARGUMENTS;
+                        throw CommandException.NUMIDS_MISMATCH;
                     }
                     int begin = at + 2;
                     at = begin + (int) count;
@@ -382,15 +382,15 @@ public final class StreamCommands implements Family {
         StreamId deleted = null;
         var options = call.optionsFrom(3);
         while (options.next()) {
-            if (options.is("ENTRIESADDED") && options.has(1)) {
-                added = options.number();
+            if (options.is("ENTRIESADDED") && options.hasMore(1)) {
+                added = options.nextLong();
                 if (added < 0) {
                     throw CommandException.NEGATIVE_ENTRIES_ADDED;
                 }
-            } else if (options.is("MAXDELETEDID") && options.has(1)) {
+            } else if (options.is("MAXDELETEDID") && options.hasMore(1)) {
                 deleted = StreamIds.parse(options.value(), 0);
                 if (id.isBefore(deleted)) {
-                    throw CommandException.SETID_BEFORE_DELETED;
+                    throw CommandException.SETID_BELOW_GIVEN_DELETED_ID;
                 }
             } else {
                 throw SYNTAX;
@@ -402,17 +402,17 @@ public final class StreamCommands implements Family {
         }
         var content = stream.content();
         if (id.isBefore(content.maxDeletedId()) && !call.isFromServer()) { // former versions accepted it
-            throw CommandException.SETID_BEFORE_PRESENT_DELETED;
+            throw CommandException.SETID_BELOW_STORED_DELETED_ID;
         }
         if (content.length() > 0) {
             if (id.isBefore(stream.lastEntryId())) {
-                throw CommandException.SETID_BEFORE_LAST;
+                throw CommandException.SETID_BELOW_LAST_ID;
             }
             if (added >= 0 && added < content.length()) {
-                throw CommandException.SETID_ADDED_TOO_FEW;
+                throw CommandException.ENTRIES_ADDED_TOO_SMALL;
             }
         }
-        call.expect(content.groupCount());
+        call.expectWork(content.groupCount());
         stream.setMetadata(
                 id,
                 added >= 0 ? added : content.entriesAdded(),

@@ -71,8 +71,8 @@ final class StreamDelivery {
     }
 
     private static void reserve(Call call, long bytes) {
-        if (bytes > BYTES_MAX && !call.mustRun()) {
-            throw CommandException.NEEDS_TOO_MUCH;
+        if (bytes > BYTES_MAX && !call.cannotBeRefused()) {
+            throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
         call.memory().reserve(bytes);
     }
@@ -81,7 +81,7 @@ final class StreamDelivery {
     ///
     /// @param nameBytes the length of key, group and consumer, added up over all streams
     static void reserveReads(Call call, int streams, long nameBytes) {
-        call.memory().require(0);
+        call.memory().requireRoom(0);
         reserve(call, COPIES_OF_NAMES * nameBytes + (long) RECORDS_OF_A_READ * ENTRY_BYTES * streams);
     }
 
@@ -206,7 +206,7 @@ final class StreamDelivery {
 
     private void journalNew(StreamId from, int shown) {
         var entries = stream.entries(from, StreamId.MAX);
-        var record = call.record();
+        var record = call.journalRecord();
         int left = 0;
         for (int i = 0; i < shown && entries.next(); i++) {
             if (left == 0) {

@@ -1,6 +1,6 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Command.writes;
 import static io.redpoll.node.command.Flag.FAST;
@@ -28,16 +28,16 @@ public final class StreamGroupCommands implements Family {
         return Group.STREAM;
     }
 
-    final Command xgroup = holds("xgroup")
+    final Command xgroup = holdsSubcommands("xgroup")
             .does("Commands for the consumer groups of streams.")
             .since("5.0.0", "Depends on the subcommand.")
-            .only();
+            .asContainer();
 
     final Command xgroupCreate = writes(
                     "xgroup|create key group <id|$> [MKSTREAM] [ENTRIESREAD entries-read:integer]", GROWS)
             .does("Creates a consumer group of a stream.")
             .since("5.0.0", "O(1)")
-            .access(KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.INSERTS)
             .by(this::xgroupCreate);
 
     /// Replies with OK. The group will receive the entries after the id; `$` means the stream's last id. Journalled
@@ -49,8 +49,8 @@ public final class StreamGroupCommands implements Family {
         while (options.next()) {
             if (options.is("MKSTREAM")) {
                 makesStream = true;
-            } else if (options.is("ENTRIESREAD") && options.has(1)) {
-                read = entriesRead(options.number());
+            } else if (options.is("ENTRIESREAD") && options.hasMore(1)) {
+                read = entriesRead(options.nextLong());
             } else {
                 throw badCall(call);
             }
@@ -91,7 +91,7 @@ public final class StreamGroupCommands implements Family {
 
     /// As in Redis: the error does not say what is wrong with the options (server.c, addReplySubcommandSyntaxError).
     private static CommandException badCall(Call call) {
-        return CommandException.wrongSubcommand(
+        return CommandException.wrongSubcommandOptions(
                 call.at(0).toString(), call.at(1).toString());
     }
 
@@ -112,10 +112,10 @@ public final class StreamGroupCommands implements Family {
         long read = StreamGroup.ENTRIES_READ_UNKNOWN;
         var options = call.optionsFrom(5);
         while (options.next()) {
-            if (!options.is("ENTRIESREAD") || !options.has(1)) {
+            if (!options.is("ENTRIESREAD") || !options.hasMore(1)) {
                 throw badCall(call);
             }
-            read = entriesRead(options.number());
+            read = entriesRead(options.nextLong());
         }
         var stream = call.streams();
         var group = claimGroup(call, stream);
@@ -151,7 +151,7 @@ public final class StreamGroupCommands implements Family {
     final Command xgroupDestroy = writes("xgroup|destroy key group")
             .does("Removes a consumer group of a stream.")
             .since("5.0.0", "O(N) where N is the number of entries that are not acknowledged")
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::xgroupDestroy);
 
     /// Replies with 1, or 0 if there is no such group.
@@ -162,7 +162,7 @@ public final class StreamGroupCommands implements Family {
         }
         var group = stream.content().findGroup(call.at(3));
         if (group != null) {
-            call.expect(group.pendingCount() + group.consumerCount());
+            call.expectWork(group.pendingCount() + group.consumerCount());
             stream.groups().destroy(group);
             stream.finishChanges(Event.XGROUP_DESTROY);
         }
@@ -172,7 +172,7 @@ public final class StreamGroupCommands implements Family {
     final Command xgroupCreateconsumer = writes("xgroup|createconsumer key group consumer", GROWS)
             .does("Creates a consumer in a group.")
             .since("6.2.0", "O(1)")
-            .access(KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.INSERTS)
             .by(this::xgroupCreateconsumer);
 
     /// Replies with 1, or with 0 if the consumer exists.
@@ -190,7 +190,7 @@ public final class StreamGroupCommands implements Family {
     final Command xgroupDelconsumer = writes("xgroup|delconsumer key group consumer")
             .does("Removes a consumer from a group, with its pending entries.")
             .since("5.0.0", "O(N) where N is the number of entries that it has not acknowledged")
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::xgroupDelconsumer);
 
     /// Replies with the number of entries that were pending for the consumer, 0 if there is no such consumer.
@@ -201,7 +201,7 @@ public final class StreamGroupCommands implements Family {
         long pending = 0;
         if (consumer != null) {
             pending = consumer.pendingCount();
-            call.expect(pending);
+            call.expectWork(pending);
             stream.groups().deleteConsumer(group, consumer);
             stream.finishChanges(Event.XGROUP_DELCONSUMER);
         }
@@ -209,7 +209,7 @@ public final class StreamGroupCommands implements Family {
     }
 
     final Command xgroupHelp = runs("xgroup|help", LOADING, STALE)
-            .does(CommandHelp.SENTENCE)
+            .does(CommandHelp.SUMMARY)
             .since("5.0.0", "O(1)")
             .by(CommandHelp::run);
 
@@ -239,7 +239,7 @@ public final class StreamGroupCommands implements Family {
     final Command xackdel = writes("xackdel key group [KEEPREF|DELREF|ACKED] IDS numids:integer id [id ...]", FAST)
             .does("Acknowledges entries for a group and deletes them.")
             .since("8.2.0", "O(log N) for each entry and group, where N is the number of those pending")
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::xackdel);
 
     /// Replies with an array, for each entry −1 if it was not pending, 1 if it was acknowledged and deleted, 2 if it

@@ -148,7 +148,7 @@ final class StreamIds {
         while ((count == 0 || shown < count) && entries.next()) {
             reply(call.reply(), entries);
             shown++;
-            call.expect((long) STEPS_TO_REPLY * shown);
+            call.expectWork((long) STEPS_TO_REPLY * shown);
         }
         reply.insertArrayHeader(mark, shown);
         return shown;

@@ -1,6 +1,6 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -31,10 +31,10 @@ public final class StreamInfoCommands implements Family {
         return Group.STREAM;
     }
 
-    final Command xinfo = holds("xinfo")
+    final Command xinfo = holdsSubcommands("xinfo")
             .does("Commands that describe streams.")
             .since("5.0.0", "Depends on the subcommand.")
-            .only();
+            .asContainer();
 
     final Command xinfoStream = reads("xinfo|stream key [FULL [COUNT count]]")
             .does("Describes a stream; with FULL also its groups and consumers.")
@@ -50,7 +50,7 @@ public final class StreamInfoCommands implements Family {
             boolean hasCount = call.count() == 6;
             if (!call.at(3).is("FULL")
                     || (call.count() != 4 && !(hasCount && call.at(4).is("COUNT")))) {
-                throw CommandException.wrongSubcommand(
+                throw CommandException.wrongSubcommandOptions(
                         call.at(0).toString(), call.at(1).toString());
             }
             if (hasCount) {
@@ -74,7 +74,7 @@ public final class StreamInfoCommands implements Family {
         reply.integer(content.entriesAdded());
         replyId(reply, "recorded-first-entry-id", stream, content.firstId());
         if (producers != null) {
-            call.expect(producers.count());
+            call.expectWork(producers.count());
             replyProducers(reply, producers);
         }
         if (isFull) {
@@ -137,7 +137,7 @@ public final class StreamInfoCommands implements Family {
             long shownMax =
                     count == 0 ? Long.MAX_VALUE : Math.min(count, Integer.MAX_VALUE) * (1L + group.consumerCount());
             steps += 1L + group.consumerCount() + Math.min(shownMax, 2 * group.pendingCount());
-            call.expect(steps);
+            call.expectWork(steps);
             reply.map(7);
             reply.bulk("name");
             reply.bulk(group.name());
@@ -209,7 +209,7 @@ public final class StreamInfoCommands implements Family {
     void xinfoGroups(Call call) {
         var stream = open(call);
         var content = stream.content();
-        call.expect(content.groupCount());
+        call.expectWork(content.groupCount());
         var reply = call.reply();
         reply.array(content.groupCount());
         for (int i = 0; i < content.groupCount(); i++) {
@@ -239,7 +239,7 @@ public final class StreamInfoCommands implements Family {
         if (group == null) {
             throw CommandException.noGroup(call.at(2).toString(), call.at(3).toString());
         }
-        call.expect(group.consumerCount());
+        call.expectWork(group.consumerCount());
         var reply = call.reply();
         reply.array(group.consumerCount());
         for (int i = 0; i < group.consumerCount(); i++) {
@@ -257,7 +257,7 @@ public final class StreamInfoCommands implements Family {
     }
 
     final Command xinfoHelp = runs("xinfo|help", LOADING, STALE)
-            .does(CommandHelp.SENTENCE)
+            .does(CommandHelp.SUMMARY)
             .since("5.0.0", "O(1)")
             .by(CommandHelp::run);
 }

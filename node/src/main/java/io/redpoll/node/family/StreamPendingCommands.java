@@ -74,7 +74,7 @@ public final class StreamPendingCommands implements Family {
             int mark = call.reply().size();
             int shown = 0;
             for (long seen = 1; shown < count && pending.next() && !pending.id().isAfter(to); seen++) {
-                call.expect(seen);
+                call.expectWork(seen);
                 long idleMs = Math.max(0, nowMs - pending.deliveredMs());
                 if (idleMs < minIdleMs) {
                     continue;
@@ -88,7 +88,7 @@ public final class StreamPendingCommands implements Family {
             }
             call.reply().insertArrayHeader(mark, shown);
         } else {
-            call.expect(group.consumerCount());
+            call.expectWork(group.consumerCount());
             summary(call.reply(), stream, group);
         }
     }
@@ -143,7 +143,7 @@ public final class StreamPendingCommands implements Family {
             throw noKeyOrGroup(call);
         }
         var asked = new Claim(call, stream.nowMs());
-        call.expect(asked.ids.length * stream.replySteps());
+        call.expectWork(asked.ids.length * stream.replySteps());
         StreamDelivery.requireConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
         delivery.reserve(asked.ids.length + 2L); // also for the consumer and its record
@@ -156,7 +156,7 @@ public final class StreamPendingCommands implements Family {
             return;
         }
         delivery.createConsumer();
-        int recorded = call.recorded();
+        int recorded = call.recordedCommandCount();
         int mark = call.reply().size();
         int shown = 0;
         for (int i = 0; i < asked.ids.length; i++) {
@@ -168,7 +168,7 @@ public final class StreamPendingCommands implements Family {
             }
         }
         call.reply().insertArrayHeader(mark, shown);
-        if (isLastSet && call.recorded() == recorded) {
+        if (isLastSet && call.recordedCommandCount() == recorded) {
             delivery.journalLast();
         }
         delivery.end();
@@ -280,13 +280,13 @@ public final class StreamPendingCommands implements Family {
                     force = true;
                 } else if (options.is("JUSTID")) {
                     justId = true;
-                } else if (options.is("IDLE") && options.has(1)) {
+                } else if (options.is("IDLE") && options.hasMore(1)) {
                     deliveredMs = nowMs - number(options.value(), "IDLE option");
-                } else if (options.is("TIME") && options.has(1)) {
+                } else if (options.is("TIME") && options.hasMore(1)) {
                     deliveredMs = number(options.value(), "TIME option");
-                } else if (options.is("RETRYCOUNT") && options.has(1)) {
+                } else if (options.is("RETRYCOUNT") && options.hasMore(1)) {
                     retryCount = Math.max(NONE, number(options.value(), "RETRYCOUNT option"));
-                } else if (options.is("LASTID") && options.has(1)) {
+                } else if (options.is("LASTID") && options.hasMore(1)) {
                     lastId = StreamIds.parse(options.value(), 0);
                 } else {
                     throw CommandException.error("Unrecognized XCLAIM option '" + word + "'");
@@ -301,7 +301,7 @@ public final class StreamPendingCommands implements Family {
 
         private static long number(Slice text, String description) {
             if (!text.isLong()) {
-                throw CommandException.invalidClaim(description, "XCLAIM");
+                throw CommandException.invalidClaimArgument(description, "XCLAIM");
             }
             return text.toLong();
         }
@@ -309,7 +309,7 @@ public final class StreamPendingCommands implements Family {
 
     private static long minIdle(Call call, String command) {
         if (!call.at(4).isLong()) {
-            throw CommandException.invalidClaim("min-idle-time", command);
+            throw CommandException.invalidClaimArgument("min-idle-time", command);
         }
         return Math.max(0, call.at(4).toLong());
     }
@@ -319,7 +319,7 @@ public final class StreamPendingCommands implements Family {
             .does("Assigns entries that have been pending for long to another consumer.")
             .since("6.2.0", "O(1) if COUNT is small")
             .tips("nondeterministic_output")
-            .access(KeyAccess.DELETES)
+            .keyAccess(KeyAccess.DELETES)
             .by(this::xautoclaim);
 
     /// XAUTOCLAIM checks at most this many times COUNT pending entries (t_stream.c, xautoclaimCommand).
@@ -334,7 +334,7 @@ public final class StreamPendingCommands implements Family {
         boolean justId = false;
         var options = call.optionsFrom(6);
         while (options.next()) {
-            if (options.is("COUNT") && options.has(1)) {
+            if (options.is("COUNT") && options.hasMore(1)) {
                 var given = options.value();
                 wanted = given.isLong() ? given.toLong() : 0;
                 if (wanted < 1 || wanted > Long.MAX_VALUE / (2 * Long.BYTES)) {
@@ -352,7 +352,8 @@ public final class StreamPendingCommands implements Family {
         if (group == null) {
             throw noKeyOrGroup(call);
         }
-        call.expect((StreamDelivery.STEPS_TO_DELIVER + stream.replySteps()) * Math.min(count, group.pendingCount()));
+        call.expectWork(
+                (StreamDelivery.STEPS_TO_DELIVER + stream.replySteps()) * Math.min(count, group.pendingCount()));
         StreamDelivery.requireConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
         delivery.reserve(Math.min(count, group.pendingCount()));

@@ -46,9 +46,9 @@ public final class StreamProducerCommands implements Family {
         int idsMax = 0;
         var options = call.optionsFrom(2);
         while (options.next()) {
-            if (options.is("IDMP-DURATION") && options.has(1)) {
+            if (options.is("IDMP-DURATION") && options.hasMore(1)) {
                 seconds = limit(options, "IDMP-DURATION", seconds, SECONDS_MAX, "seconds");
-            } else if (options.is("IDMP-MAXSIZE") && options.has(1)) {
+            } else if (options.is("IDMP-MAXSIZE") && options.hasMore(1)) {
                 idsMax = limit(options, "IDMP-MAXSIZE", idsMax, IDS_MAX, "entries");
             } else {
                 throw SYNTAX;
@@ -59,8 +59,8 @@ public final class StreamProducerCommands implements Family {
         }
         var producers = stream.content().producers();
         if (producers != null) {
-            call.expect(producers.count());
-            call.expect(producers.idCount());
+            call.expectWork(producers.count());
+            call.expectWork(producers.idCount());
         }
         boolean needsLimits = takesConfiguredLimits(stream);
         stream.producerIds().configure(seconds, idsMax);
@@ -75,7 +75,7 @@ public final class StreamProducerCommands implements Family {
         if (before != 0) {
             throw CommandException.error(name + " specified multiple times");
         }
-        long limit = options.number();
+        long limit = options.nextLong();
         if (limit < 1 || limit > max) {
             throw CommandException.error(name + " must be between 1 and " + max + " " + unit);
         }
@@ -173,7 +173,7 @@ public final class StreamProducerCommands implements Family {
         } catch (NoSuchAlgorithmException e) {
             throw new AssertionError("every JDK has SHA-256", e);
         }
-        return call.scratch(
+        return call.toScratchSlice(
                 ByteBuffer.allocate(2 * Long.BYTES).putLong(high).putLong(low).array());
     }
 

@@ -40,8 +40,8 @@ public final class StreamReadCommands implements Family {
     final Command xread = reads("xread [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]", BLOCKING)
             .does("Returns the entries of streams after given ids, or waits for new ones.")
             .since("5.0.0", "O(N) where N is the number of entries returned")
-            .keysAfter("STREAMS", 1)
-            .keys(StreamReadCommands::keysOf)
+            .keysInFirstHalfAfter("STREAMS", 1)
+            .keysFoundBy(StreamReadCommands::keysOf)
             .by(this::xread);
 
     /// Replies with an array of pairs, in RESP3 with a map: the key of each stream that has new entries, and an
@@ -57,9 +57,9 @@ public final class StreamReadCommands implements Family {
                     BLOCKING)
             .does("Returns new entries of streams to a consumer of a group, or its pending ones.")
             .since("5.0.0", "O(N) where N is the number of entries returned")
-            .access(KeyAccess.READS)
-            .keysAfter("STREAMS", 4)
-            .keys(StreamReadCommands::keysOf)
+            .keyAccess(KeyAccess.READS)
+            .keysInFirstHalfAfter("STREAMS", 4)
+            .keysFoundBy(StreamReadCommands::keysOf)
             .by(this::xreadgroup);
 
     /// Like XREAD. The id `>` asks for entries that the group has not received. Any other id asks for the
@@ -102,9 +102,9 @@ public final class StreamReadCommands implements Family {
         if (found > 0) {
             end(call, mark, found);
         } else if (reading.timeoutMs != NO_BLOCK && call.mayAwaitKeys()) {
-            call.completeRecord(); // it may have created consumers, and the wait can be refused
+            call.markRecordComplete(); // it may have created consumers, and the wait can be refused
             call.control()
-                    .await(
+                    .blockOnKeys(
                             call,
                             new AwaitedKeys(
                                     reading.firstKey,
@@ -164,7 +164,7 @@ public final class StreamReadCommands implements Family {
             for (int i = 0; i < streams; i++) {
                 after[i] = after(call, i);
                 steps += lookupSteps(call, after[i]);
-                call.expect(steps);
+                call.expectWork(steps);
             }
         }
 
@@ -205,19 +205,19 @@ public final class StreamReadCommands implements Family {
         private void readOptions(Call call) {
             var options = call.optionsFrom(1);
             while (streams == 0 && options.next()) {
-                if (options.is("BLOCK") && options.has(1)) {
+                if (options.is("BLOCK") && options.hasMore(1)) {
                     options.value();
                     timeoutMs = call.timeoutMsAt(options.index());
-                } else if (options.is("COUNT") && options.has(1)) {
-                    count = Math.max(0, options.number());
-                } else if (options.is("STREAMS") && options.has(1)) {
+                } else if (options.is("COUNT") && options.hasMore(1)) {
+                    count = Math.max(0, options.nextLong());
+                } else if (options.is("STREAMS") && options.hasMore(1)) {
                     firstKey = options.index() + 1;
                     int rest = call.count() - firstKey;
                     if (rest % 2 != 0) {
                         throw CommandException.unbalancedStreams(call.command().name, isGroup ? ">" : "$");
                     }
                     streams = rest / 2;
-                } else if (options.is("GROUP") && options.has(2)) {
+                } else if (options.is("GROUP") && options.hasMore(2)) {
                     if (!isGroup) {
                         throw CommandException.GROUP_WITHOUT_XREADGROUP;
                     }
@@ -229,7 +229,7 @@ public final class StreamReadCommands implements Family {
                         throw CommandException.NOACK_WITHOUT_XREADGROUP;
                     }
                     noAck = true;
-                } else if (options.is("CLAIM") && options.has(1)) {
+                } else if (options.is("CLAIM") && options.hasMore(1)) {
                     if (!isGroup) {
                         throw CommandException.CLAIM_WITHOUT_XREADGROUP;
                     }
@@ -264,7 +264,7 @@ public final class StreamReadCommands implements Family {
         }
 
         private CommandException noGroup(Call call, Slice key) {
-            return CommandException.noGroupToRead(
+            return CommandException.noGroupInXreadgroup(
                     key.toString(), call.at(groupAt).toString());
         }
 
@@ -315,7 +315,7 @@ public final class StreamReadCommands implements Family {
                     continue;
                 }
                 steps += lookupSteps(call, after[i]);
-                call.expect(steps);
+                call.expectWork(steps);
                 long entrySteps = StreamDelivery.STEPS_TO_DELIVER + stream.replySteps();
                 if (wanted <= Call.STEPS_ON_LOOP_MAX / entrySteps / streams && !isClaim()) {
                     continue;
@@ -325,7 +325,8 @@ public final class StreamReadCommands implements Family {
                     continue;
                 }
                 if (isClaim()) {
-                    call.expect(group.pendingCount() / PENDING_IN_A_STEP + group.pendingCount() * stream.lookupSteps());
+                    call.expectWork(
+                            group.pendingCount() / PENDING_IN_A_STEP + group.pendingCount() * stream.lookupSteps());
                 }
                 if (after[i] == null && isClaim() && IdleEntries.isAny(stream, group, minIdleMs)) {
                     steps += group.pendingCount() / PENDING_IN_A_STEP
@@ -335,13 +336,13 @@ public final class StreamReadCommands implements Family {
                     var fresh = stream.entries(group.lastDeliveredId().next(), StreamId.MAX);
                     for (int seen = 0; seen < Math.min(wanted, ENTRIES_COUNTED) && fresh.next(); seen++) {
                         steps += entrySteps;
-                        call.expect(steps); // counting wide entries takes long, too
+                        call.expectWork(steps); // counting wide entries takes long, too
                     }
                 } else if (after[i] != null) {
                     var consumer = group.findConsumer(call.at(groupAt + 1));
                     steps += consumer == null ? 0 : entrySteps * Math.min(wanted, consumer.pendingCount());
                 }
-                call.expect(steps);
+                call.expectWork(steps);
             }
         }
 
@@ -367,7 +368,7 @@ public final class StreamReadCommands implements Family {
                 }
                 if (!isGroup) {
                     steps += lookupSteps(call, id);
-                    call.expect(steps);
+                    call.expectWork(steps);
                 }
             }
             if (found > 0) {

@@ -53,10 +53,10 @@ final class StreamTrimOptions {
             throw CommandException.LIMIT_WITHOUT_TRIMMING;
         }
         if (!isAdd && !read.isTrimmed) {
-            throw CommandException.NO_TRIMMING;
+            throw CommandException.MISSING_TRIM_STRATEGY;
         }
         if (read.isLimited && !read.isApproximate) {
-            if (!call.mustRun()) {
+            if (!call.cannotBeRefused()) {
                 throw CommandException.LIMIT_NOT_APPROXIMATE;
             }
             read.limit = 0; // Redis makes the threshold exact for its replicas and files, but keeps the LIMIT
@@ -85,7 +85,7 @@ final class StreamTrimOptions {
         } else if (word.is("LIMIT") && hasMore) {
             limit = call.longAt(++end);
             if (limit < 0) {
-                throw CommandException.NEGATIVE_LIMIT;
+                throw CommandException.NEGATIVE_TRIM_LIMIT;
             }
             isLimited = true;
         } else if (isAdd && word.is("NOMKSTREAM")) {
@@ -174,12 +174,12 @@ final class StreamTrimOptions {
         if (byId && (length > ENTRIES_COUNTED || references != References.KEEP)) {
             var entries = stream.entries(StreamId.MIN, minId);
             while (trimmedCount < ENTRIES_COUNTED && entries.next()) {
-                call.expect(++trimmedCount * stream.lookupSteps());
+                call.expectWork(++trimmedCount * stream.lookupSteps());
             }
             trimmedCount = trimmedCount == ENTRIES_COUNTED ? length : trimmedCount;
         }
         switch (references) {
-            case KEEP -> call.expect(trimmedCount / ENTRIES_TRIMMED_PER_STEP);
+            case KEEP -> call.expectWork(trimmedCount / ENTRIES_TRIMMED_PER_STEP);
             case DELETE -> expectLookups(call, trimmedCount);
             case ACKNOWLEDGED ->
                 expectLookups(
@@ -190,7 +190,7 @@ final class StreamTrimOptions {
     /// Reports the work of looking up this many entries in the opened stream and each of its groups.
     static void expectLookups(Call call, long entries) {
         var stream = call.streams();
-        call.expect(entries
+        call.expectWork(entries
                 * (STEPS_TO_FORGET + stream.lookupSteps() + stream.content().groupCount()));
     }
 

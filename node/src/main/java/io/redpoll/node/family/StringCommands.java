@@ -71,8 +71,8 @@ public final class StringCommands implements Family {
                     GROWS)
             .does("Sets a key to a string, and replaces any former value.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.EXCHANGES)
-            .keys(StringCommands::keyOfSet)
+            .keyAccess(KeyAccess.EXCHANGES)
+            .keysFoundBy(StringCommands::keyOfSet)
             .by(this::set);
 
     /// SET reads the key only if it has GET.
@@ -161,14 +161,14 @@ public final class StringCommands implements Family {
             journalDelete(call, key);
         } else {
             journalSet(call, 5, key, value);
-            call.record().bulk(JournalKeywords.PXAT);
-            call.record().bulk(expiresAt);
+            call.journalRecord().bulk(JournalKeywords.PXAT);
+            call.journalRecord().bulk(expiresAt);
         }
     }
 
     static void journalKeepingExpiry(Call call, Slice key, Slice value) {
         journalSet(call, 4, key, value);
-        call.record().bulk(JournalKeywords.KEEPTTL);
+        call.journalRecord().bulk(JournalKeywords.KEEPTTL);
     }
 
     private static void journalSet(Call call, int words, Slice key, Slice value) {
@@ -187,7 +187,7 @@ public final class StringCommands implements Family {
     final Command setnx = writes("setnx key value", GROWS, FAST)
             .does("Sets a key to a string unless the key exists.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.CREATES)
+            .keyAccess(KeyAccess.CREATES)
             .by(this::setnx);
 
     /// Replies with 1, or 0 if there was a key.
@@ -202,7 +202,7 @@ public final class StringCommands implements Family {
     final Command setex = writes("setex key seconds:integer value", GROWS)
             .does("Sets a key to a string that expires after seconds.")
             .since("2.0.0", "O(1)")
-            .access(KeyAccess.REPLACES)
+            .keyAccess(KeyAccess.REPLACES)
             .by(this::setex);
 
     /// Replies with OK. Journalled as SET with PXAT.
@@ -215,7 +215,7 @@ public final class StringCommands implements Family {
     final Command psetex = writes("psetex key milliseconds:integer value", GROWS)
             .does("Sets a key to a string that expires after milliseconds.")
             .since("2.6.0", "O(1)")
-            .access(KeyAccess.REPLACES)
+            .keyAccess(KeyAccess.REPLACES)
             .by(this::psetex);
 
     /// Replies with OK. Journalled as SET with PXAT.
@@ -228,7 +228,7 @@ public final class StringCommands implements Family {
     final Command getset = writes("getset key value", GROWS, FAST)
             .does("Sets a key to a string and returns the one that it replaces.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .by(this::getset);
 
     /// Replies with the old string, or nil if there was no key. Journalled as SET.
@@ -240,7 +240,7 @@ public final class StringCommands implements Family {
     final Command getdel = writes("getdel key", FAST)
             .does("Returns the string at a key, and deletes the key.")
             .since("6.2.0", "O(1)")
-            .access(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.TAKES)
             .by(this::getdel);
 
     /// Replies with the string, or nil if there was no key. Journalled as DEL.
@@ -254,7 +254,7 @@ public final class StringCommands implements Family {
     final Command getex = writes("getex key [" + EXPIRY + "|PERSIST]", FAST)
             .does("Returns the string at a key and sets or removes its time to live.")
             .since("6.2.0", "O(1)")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .by(this::getex);
 
     /// Replies with the string, or nil if there is no key. Journalled as PEXPIREAT, PERSIST, or DEL if the time has
@@ -311,7 +311,7 @@ public final class StringCommands implements Family {
             .does("Sets several keys to strings, in one atomic step.")
             .since("1.0.1", "O(N) where N is the number of keys")
             .tips("request_policy:multi_shard", "response_policy:all_succeeded")
-            .access(KeyAccess.REPLACES)
+            .keyAccess(KeyAccess.REPLACES)
             .by(this::mset);
 
     /// Replies with OK.
@@ -324,7 +324,7 @@ public final class StringCommands implements Family {
     final Command msetnx = writes("msetnx key value [key value ...]", GROWS)
             .does("Sets several keys to strings unless one of the keys exists.")
             .since("1.0.1", "O(N) where N is the number of keys")
-            .access(KeyAccess.CREATES)
+            .keyAccess(KeyAccess.CREATES)
             .by(this::msetnx);
 
     /// Replies with 1, or with 0 if one of the keys existed and nothing was done.
@@ -344,7 +344,7 @@ public final class StringCommands implements Family {
             .does("Sets several keys to strings with a common expiry time.")
             .since("8.4.0", "O(N) where N is the number of keys")
             .tips("request_policy:multi_shard", "response_policy:all_succeeded")
-            .access(KeyAccess.REPLACES)
+            .keyAccess(KeyAccess.REPLACES)
             .by(this::msetex);
 
     /// Replies with 1, or with 0 if nothing was done, because with NX one of the keys existed, or with XX one was
@@ -406,7 +406,7 @@ public final class StringCommands implements Family {
     final Command append = writes("append key value", GROWS, FAST)
             .does("Appends to a string, and creates it if necessary.")
             .since("2.0.0", "O(1) on average, for values of similar size")
-            .access(KeyAccess.INSERTS)
+            .keyAccess(KeyAccess.INSERTS)
             .by(this::append);
 
     /// Replies with the new length.
@@ -425,12 +425,12 @@ public final class StringCommands implements Family {
     /// Refuses a string length that does not fit into `maxmemory` or into the process. Even a short command such as
     /// SETBIT can ask for a huge string.
     static void requireMemory(Call call, long length) {
-        if (!call.data().fitsMaxmemory(length) && !call.mustRun()) {
+        if (!call.data().fitsMaxmemory(length) && !call.cannotBeRefused()) {
             throw STRING_TOO_LONG;
         }
         if (length > GAP_CHECKED_BYTES) {
             long added = length - call.strings().length(call.at(1));
-            if (added > 0 && !call.mustRun() && !call.control().isBelowCeiling(added)) {
+            if (added > 0 && !call.cannotBeRefused() && !call.control().isBelowCeiling(added)) {
                 throw CommandException.OUT_OF_MEMORY;
             }
             call.memory().reserve(added);
@@ -440,7 +440,7 @@ public final class StringCommands implements Family {
     final Command strlen = reads("strlen key", FAST)
             .does("Returns the length of a string in bytes.")
             .since("2.2.0", "O(1)")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::strlen);
 
     /// Replies with the length; 0 if there is no key.
@@ -451,7 +451,7 @@ public final class StringCommands implements Family {
     final Command incr = writes("incr key", GROWS, FAST)
             .does("Increments a number; a missing key counts as 0.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .by(this::incr);
 
     /// Replies with the new number.
@@ -462,7 +462,7 @@ public final class StringCommands implements Family {
     final Command decr = writes("decr key", GROWS, FAST)
             .does("Decrements a number; a missing key counts as 0.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .by(this::decr);
 
     /// Replies with the new number.
@@ -473,7 +473,7 @@ public final class StringCommands implements Family {
     final Command incrby = writes("incrby key increment:integer", GROWS, FAST)
             .does("Adds an integer to a number; a missing key counts as 0.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .by(this::incrby);
 
     /// Replies with the new number.
@@ -484,7 +484,7 @@ public final class StringCommands implements Family {
     final Command decrby = writes("decrby key decrement:integer", GROWS, FAST)
             .does("Subtracts an integer from a number; a missing key counts as 0.")
             .since("1.0.0", "O(1)")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .by(this::decrby);
 
     /// Replies with the new number.
@@ -503,7 +503,7 @@ public final class StringCommands implements Family {
     final Command incrbyfloat = writes("incrbyfloat key increment:double", GROWS, FAST)
             .does("Adds a decimal number to a number; a missing key counts as 0.")
             .since("2.6.0", "O(1)")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .by(this::incrbyfloat);
 
     /// Replies with the new number as a string. Journalled as SET with KEEPTTL, so that a replay does not add again.
@@ -565,7 +565,7 @@ public final class StringCommands implements Family {
     final Command setrange = writes("setrange key offset:integer value", GROWS)
             .does("Overwrites a part of a string from an offset on, and fills a gap with zero bytes.")
             .since("2.2.0", "O(N) where N is the number of bytes written")
-            .access(KeyAccess.UPDATES)
+            .keyAccess(KeyAccess.UPDATES)
             .by(this::setrange);
 
     /// Replies with the new length; an empty value writes nothing and creates nothing.

@@ -56,7 +56,7 @@ enum ValueCondition {
 
     private static boolean hasDigest(Slice value, Slice given) {
         if (given.length() != DIGEST_LENGTH) {
-            throw CommandException.DIGEST_LENGTH;
+            throw CommandException.INVALID_DIGEST_LENGTH;
         }
         return given.is(digest(value));
     }

@@ -30,7 +30,7 @@ public final class CommandStatsSection implements InfoSection {
 
     @Override
     public void write(InfoLines to) {
-        for (var command : table.get().all()) {
+        for (var command : table.get().allCommands()) {
             var sum = counters.sumForCommand(command.id());
             if (!sum.isEmpty()) {
                 long us = sum.totalNs() / 1000;

@@ -89,7 +89,7 @@ public final class DebugCommands implements Family {
             default -> false;
         };
         if (!known && !withAny(word, call)) {
-            throw CommandException.subcommandSyntax("debug", call.at(1).toString());
+            throw CommandException.subcommandSyntaxError("debug", call.at(1).toString());
         }
     }
 
@@ -122,7 +122,7 @@ public final class DebugCommands implements Family {
         switch (word) {
             case "sleep" -> sleep(call, argument);
             case "set-active-expire" -> {
-                expirer.active(!argument.is("0"));
+                expirer.setActiveExpiry(!argument.is("0"));
                 call.reply().ok();
             }
             case "set-disable-deny-scripts" -> {
@@ -218,10 +218,10 @@ public final class DebugCommands implements Family {
 
     /// For subcommands that wait for locks. An event loop that waited would not read SCRIPT KILL.
     private static void moveToWorker(Call call) {
-        if (call.session().isQueueing()) {
+        if (call.session().isInMulti()) {
             throw CommandException.error("this DEBUG subcommand is not allowed inside a transaction");
         }
-        call.expect(Long.MAX_VALUE);
+        call.expectWork(Long.MAX_VALUE);
     }
 
     private static void requireReloadOptions(Call call) {

@@ -1,6 +1,6 @@
 package io.redpoll.node.introspection;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -50,10 +50,10 @@ public final class HotKeysCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command hotkeys = holds("hotkeys")
+    final Command hotkeys = holdsSubcommands("hotkeys")
             .does("Commands that search for hot keys.")
             .since("8.6.0", "Depends on the subcommand.")
-            .only();
+            .asContainer();
 
     final Command hotkeysStart = runs(
                     "hotkeys|start <METRICS count:integer [CPU] [NET]> [COUNT k:integer] [DURATION seconds:integer]"
@@ -157,7 +157,7 @@ public final class HotKeysCommands implements Family {
             throw CommandException.error("SLOTS parameter cannot be used in non-cluster mode");
         }
         long count = number(options, 1, HashSlot.COUNT, "SLOTS count must be between 1 and 16384");
-        if (!options.has((int) count)) {
+        if (!options.hasMore((int) count)) {
             throw CommandException.error("not enough slot numbers provided");
         }
         var slots = new BitSet(HashSlot.COUNT);
@@ -333,7 +333,7 @@ public final class HotKeysCommands implements Family {
     }
 
     final Command hotkeysHelp = runs("hotkeys|help", LOADING, STALE)
-            .does(CommandHelp.SENTENCE)
+            .does(CommandHelp.SUMMARY)
             .since("8.6.1", "O(1)")
             .by(CommandHelp::run);
 }

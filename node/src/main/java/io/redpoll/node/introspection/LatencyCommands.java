@@ -1,6 +1,6 @@
 package io.redpoll.node.introspection;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -47,10 +47,10 @@ public final class LatencyCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command latency = holds("latency")
+    final Command latency = holdsSubcommands("latency")
             .does("Commands about latency.")
             .since("2.8.13", "Depends on the subcommand.")
-            .only();
+            .asContainer();
 
     final Command latencyLatest = runs("latency|latest", ADMIN, NOSCRIPT, LOADING, STALE)
             .does("Returns the latest and the longest event of each kind.")
@@ -158,7 +158,7 @@ public final class LatencyCommands implements Family {
         var known = table.get();
         Set<Command> asked = new LinkedHashSet<>();
         if (call.count() == 2) {
-            asked.addAll(known.all());
+            asked.addAll(known.allCommands());
         }
         for (int i = 2; i < call.count(); i++) {
             var command = known.find(call.at(i).toString());
@@ -199,7 +199,7 @@ public final class LatencyCommands implements Family {
     }
 
     final Command latencyHelp = runs("latency|help", LOADING, STALE)
-            .does(CommandHelp.SENTENCE)
+            .does(CommandHelp.SUMMARY)
             .since("2.8.13", "O(1)")
             .by(CommandHelp::run);
 }

@@ -40,7 +40,7 @@ public final class LatencyStatsSection implements InfoSection {
             return;
         }
         var latency = new LatencyHistogram();
-        for (var command : table.get().all()) {
+        for (var command : table.get().allCommands()) {
             latency.clear();
             counters.collectLatencies(command.id(), latency);
             if (latency.totalCount() > 0) {

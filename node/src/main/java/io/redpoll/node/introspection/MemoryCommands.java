@@ -1,6 +1,6 @@
 package io.redpoll.node.introspection;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -39,15 +39,15 @@ public final class MemoryCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command memory = holds("memory")
+    final Command memory = holdsSubcommands("memory")
             .does("Commands about memory.")
             .since("4.0.0", "Depends on the subcommand.")
-            .only();
+            .asContainer();
 
     final Command memoryUsage = reads("memory|usage key [SAMPLES count:integer]")
             .does("Returns the memory of a key and its value, in bytes.")
             .since("4.0.0", "O(N) where N is the number of samples")
-            .access(KeyAccess.LOOKS)
+            .keyAccess(KeyAccess.LOOKS)
             .by(this::memoryUsage);
 
     /// Replies with the allocated bytes, including those of the table's entry; nil if there is no key. For a
@@ -56,15 +56,15 @@ public final class MemoryCommands implements Family {
         long samples = SAMPLES_DEFAULT;
         var options = call.optionsFrom(3);
         while (options.next()) {
-            if (!options.is("SAMPLES") || !options.has(1)) {
+            if (!options.is("SAMPLES") || !options.hasMore(1)) {
                 throw SYNTAX;
             }
-            samples = options.number();
+            samples = options.nextLong();
             if (samples < 0) {
                 throw SYNTAX;
             }
         }
-        call.expect(samples == 0 ? Long.MAX_VALUE : samples);
+        call.expectWork(samples == 0 ? Long.MAX_VALUE : samples);
         long bytes = call.keys().memoryUsageBytes(call.at(2), samples == 0 ? Long.MAX_VALUE : samples);
         if (bytes < 0) {
             call.reply().nil();
@@ -214,7 +214,7 @@ public final class MemoryCommands implements Family {
     }
 
     final Command memoryHelp = runs("memory|help", LOADING, STALE)
-            .does(CommandHelp.SENTENCE)
+            .does(CommandHelp.SUMMARY)
             .since("4.0.0", "O(1)")
             .by(CommandHelp::run);
 }

@@ -39,7 +39,7 @@ final class Populate {
             throw OUT_OF_RANGE;
         }
         long bufferBytes = 2 * size; // the value, and the request that contains it
-        call.session().requireRoom(bufferBytes);
+        call.session().requireOffHeapRoom(bufferBytes);
         call.memory().reserve(bufferBytes);
         try (var client = internalClients.open();
                 var arena = Arena.ofConfined()) {
@@ -56,7 +56,7 @@ final class Populate {
     /// @param padded zeroed memory of the size of a value; empty if no size is given
     private static void populate(InternalClient client, int database, long count, String prefix, Slice padded)
             throws InterruptedException {
-        var text = client.text();
+        var text = client.commandBuffer();
         for (long i = 0; i < count; i++) {
             var value = ("value:" + i).getBytes(StandardCharsets.US_ASCII);
             text.array(4);
@@ -79,7 +79,7 @@ final class Populate {
     /// Stops at the first error, except for keys that belong to another node.
     private static void runBatch(InternalClient client, int database) throws InterruptedException {
         var error = ReplyReader.firstError(
-                client.ask(database), text -> text.startsWith("MOVED ") || text.startsWith("ASK "));
+                client.runForReplies(database), text -> text.startsWith("MOVED ") || text.startsWith("ASK "));
         if (!error.isEmpty()) {
             throw new CommandException(error);
         }

@@ -1,6 +1,6 @@
 package io.redpoll.node.introspection;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -31,10 +31,10 @@ public final class SlowlogCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command slowlog = holds("slowlog")
+    final Command slowlog = holdsSubcommands("slowlog")
             .does("Commands for the log of slow commands.")
             .since("2.2.12", "Depends on the subcommand.")
-            .only();
+            .asContainer();
 
     final Command slowlogGet = runs("slowlog|get [count:integer]", ADMIN, LOADING, STALE)
             .does("Returns the last entries of the log of slow commands, 10 by default; a count of -1 is all.")
@@ -46,10 +46,10 @@ public final class SlowlogCommands implements Family {
     /// Replies like [CommandLogReply#latest].
     void slowlogGet(Call call) {
         if (call.count() > 3) {
-            throw CommandException.subcommandSyntax("slowlog", call.at(1).toString());
+            throw CommandException.subcommandSyntaxError("slowlog", call.at(1).toString());
         }
         long count = call.count() == 3 ? CommandLogReply.countAt(call, 2) : COUNT_DEFAULT;
-        CommandLogReply.latest(call, logs.slow, count);
+        CommandLogReply.latest(call, logs.slowLog, count);
     }
 
     final Command slowlogLen = runs("slowlog|len", ADMIN, LOADING, STALE)
@@ -60,7 +60,7 @@ public final class SlowlogCommands implements Family {
 
     /// Replies with the count.
     void slowlogLen(Call call) {
-        call.reply().integer(logs.slow.size());
+        call.reply().integer(logs.slowLog.size());
     }
 
     final Command slowlogReset = runs("slowlog|reset", ADMIN, LOADING, STALE)
@@ -71,19 +71,19 @@ public final class SlowlogCommands implements Family {
 
     /// Replies with OK.
     void slowlogReset(Call call) {
-        logs.slow.clear();
+        logs.slowLog.clear();
         call.reply().ok();
     }
 
     final Command slowlogHelp = runs("slowlog|help", LOADING, STALE)
-            .does(CommandHelp.SENTENCE)
+            .does(CommandHelp.SUMMARY)
             .since("6.2.0", "O(1)")
             .by(CommandHelp::run);
 
-    final Command commandlog = holds("commandlog")
+    final Command commandlog = holdsSubcommands("commandlog")
             .does("Commands for the logs of slow commands, large requests and large replies.")
             .since("8.1.0", "Depends on the subcommand.")
-            .only();
+            .asContainer();
 
     final Command commandlogGet = runs("commandlog|get count:integer type", ADMIN, LOADING, STALE)
             .does("Returns the last entries of a log: slow, large-request or large-reply; a count of -1 is all.")
@@ -121,19 +121,19 @@ public final class SlowlogCommands implements Family {
     }
 
     final Command commandlogHelp = runs("commandlog|help", LOADING, STALE)
-            .does(CommandHelp.SENTENCE)
+            .does(CommandHelp.SUMMARY)
             .since("8.1.0", "O(1)")
             .by(CommandHelp::run);
 
     private CommandLog log(Slice type) {
         if (type.is("SLOW")) {
-            return logs.slow;
+            return logs.slowLog;
         }
         if (type.is("LARGE-REQUEST")) {
-            return logs.largeRequests;
+            return logs.largeRequestLog;
         }
         if (type.is("LARGE-REPLY")) {
-            return logs.largeReplies;
+            return logs.largeReplyLog;
         }
         throw CommandException.error("type should be one of the following: slow, large-request, large-reply");
     }

@@ -72,10 +72,10 @@ final class FunctionCopy {
             throws TooManyClientsException, InterruptedException {
         var command = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         try (var client = internalClients.open()) {
-            client.text().array(2);
-            client.text().bulk("FUNCTION");
-            client.text().bulk("DUMP");
-            var functions = client.ask(SlotReceiver.DATABASE);
+            client.commandBuffer().array(2);
+            client.commandBuffer().bulk("FUNCTION");
+            client.commandBuffer().bulk("DUMP");
+            var functions = client.runForReplies(SlotReceiver.DATABASE);
             command.array(4);
             command.bulk("FUNCTION");
             command.bulk("RESTORE");

@@ -409,7 +409,7 @@ public final class KeyMigrator implements AutoCloseable {
     private void endAttempt(MigrateOptions options, Item item) {
         item.release();
         if (item.isInTransit) {
-            keysInTransit.thaw(options.database(), item.key);
+            keysInTransit.unfreeze(options.database(), item.key);
         }
         if (!item.accepted && !item.isUnconfirmed) {
             endTransit(options, item);
@@ -575,11 +575,11 @@ public final class KeyMigrator implements AutoCloseable {
 
     private static RespWriter ask(InternalClient client, int database, byte[]... words)
             throws Refused, InterruptedException {
-        client.text().array(words.length);
+        client.commandBuffer().array(words.length);
         for (var word : words) {
-            client.text().bulk(word);
+            client.commandBuffer().bulk(word);
         }
-        var reply = client.ask(database);
+        var reply = client.runForReplies(database);
         var text = new Slice().point(reply.address(), reply.size());
         if (text.at(0) == '-') {
             throw new Refused(

@@ -57,7 +57,7 @@ final class KeysInDoubt implements AutoCloseable {
     boolean add(byte[] key) {
         boolean isLeaving = leaving(HashSlot.of(key)) != null;
         if (isLeaving) {
-            keysInTransit.doubt(SlotReceiver.DATABASE, key);
+            keysInTransit.markInDoubt(SlotReceiver.DATABASE, key);
         }
         return isLeaving;
     }

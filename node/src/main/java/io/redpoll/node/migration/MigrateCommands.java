@@ -54,10 +54,10 @@ public final class MigrateCommands implements Family {
             .since("2.6.0", "O(N) where N is the size of the values, here and on the other server")
             .tips("nondeterministic_output")
             .arity(-6)
-            .keysAtEnd("KEYS")
-            .keys(MigrateCommands::keysOfMigrate)
-            .access(KeyAccess.TAKES, KeyAccess.TAKES)
-            .also(Category.DANGEROUS)
+            .keysAtEndAfter("KEYS")
+            .keysFoundBy(MigrateCommands::keysOfMigrate)
+            .keyAccess(KeyAccess.TAKES, KeyAccess.TAKES)
+            .extraCategories(Category.DANGEROUS)
             .staysOnLoop()
             .by(this::migrate);
 
@@ -66,9 +66,9 @@ public final class MigrateCommands implements Family {
     ///
     /// Other clients need not wait: a key that they change before it is deleted is sent again.
     void migrate(Call call) {
-        long bytes = MIGRATION_BYTES + call.requireShort(1);
+        long bytes = MIGRATION_BYTES + call.requireArgumentsFitHeap(1);
         var options = read(call);
-        if (!call.mayWait()) {
+        if (!call.mayBlockSession()) {
             throw CommandException.error("MIGRATE is not allowed in transactions and scripts");
         }
         if (!anyKeyExists(call)) {
@@ -80,14 +80,15 @@ public final class MigrateCommands implements Family {
         }
         var session = call.session();
         long masterPeriodAtStart = masterPeriod.getAsLong();
-        session.await(() -> {});
+        session.beginWait(() -> {});
         MigrationThreads.POOL.execute(() -> {
             var outcome = run(options);
             session.connection().execute(() -> {
                 heap.release(bytes);
-                session.dependencies()
-                        .writtenPosition(Math.max(session.dependencies().writtenPosition(), outcome.writtenPosition()));
-                session.dependencies().sawData(masterPeriodAtStart);
+                session.replyDependencies()
+                        .noteWrittenPosition(
+                                Math.max(session.replyDependencies().writtenPosition(), outcome.writtenPosition()));
+                session.replyDependencies().noteDataRead(masterPeriodAtStart);
                 session.replyAndWake(reply -> {
                     if (outcome.error() == null) {
                         reply.simple(outcome.moved() ? "OK" : "NOKEY");
@@ -139,7 +140,7 @@ public final class MigrateCommands implements Family {
         var positions = new KeyPositions();
         keysOfMigrate(call, positions);
         for (int i = 0; i < positions.count(); i++) {
-            if (call.keys().exists(call.at(positions.at(i)))) {
+            if (call.keys().exists(call.at(positions.positionOf(i)))) {
                 return true;
             }
         }
@@ -159,11 +160,11 @@ public final class MigrateCommands implements Family {
             } else if (word.is("REPLACE")) {
                 replace = true;
             } else if (word.is("AUTH") && more >= 1) {
-                call.secret(i + 1);
+                call.markSecret(i + 1);
                 credentials = List.of(call.at(++i).toBytes());
             } else if (word.is("AUTH2") && more >= 2) {
-                call.secret(i + 1);
-                call.secret(i + 2);
+                call.markSecret(i + 1);
+                call.markSecret(i + 2);
                 credentials = List.of(call.at(++i).toBytes(), call.at(++i).toBytes());
             } else if (word.is("KEYS")) {
                 if (!call.at(KEY_AT).isEmpty()) {

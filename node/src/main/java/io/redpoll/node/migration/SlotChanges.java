@@ -104,7 +104,7 @@ final class SlotChanges implements AutoCloseable {
 
     /// Notes that a part of an omitted key was copied. Its slot is still locked, and all its records have been read.
     void copiedPart(PartialCopy copy) {
-        partial = copy.isOver() ? null : copy;
+        partial = copy.isCompleteOrBroken() ? null : copy;
         if (copy.isComplete()) {
             copied(copy.key().toBytes());
         }
@@ -189,15 +189,15 @@ final class SlotChanges implements AutoCloseable {
         boolean isRepeatable = true;
         command.findKeys(request, positions);
         for (int i = 0; i < positions.count() && partial != null; i++) {
-            if (partial.key().sameAs(request.at(positions.at(i))) && partial.follow(command, request)) {
+            if (partial.key().sameAs(request.at(positions.positionOf(i))) && partial.trackCommand(command, request)) {
                 return true;
             }
         }
         for (int i = 0; i < positions.count() && isRepeatable; i++) {
-            isRepeatable = isCurrent(request.at(positions.at(i)));
+            isRepeatable = isCurrent(request.at(positions.positionOf(i)));
         }
         for (int i = 0; i < positions.count() && !isRepeatable; i++) {
-            var key = request.at(positions.at(i));
+            var key = request.at(positions.positionOf(i));
             if (isCurrent(key)) {
                 markStale(key);
             }

@@ -87,8 +87,8 @@ public final class SlotImportCommands implements Family {
         }
         var requested = new BitSet();
         for (int at = 3; at < call.count(); at += 2) {
-            int first = Call.slot(call.at(at));
-            int last = Call.slot(call.at(at + 1));
+            int first = Call.parseSlot(call.at(at));
+            int last = Call.parseSlot(call.at(at + 1));
             if (first > last) {
                 throw CommandException.error("start slot number " + first + " is greater than end slot number " + last);
             }

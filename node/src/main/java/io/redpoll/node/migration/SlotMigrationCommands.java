@@ -101,8 +101,8 @@ public final class SlotMigrationCommands implements Family {
         if (at + 1 >= call.count() || call.at(at + 1).is("NODE")) {
             throw CommandException.error("No end slot for final slot range");
         }
-        int first = Call.slot(call.at(at));
-        int last = Call.slot(call.at(at + 1));
+        int first = Call.parseSlot(call.at(at));
+        int last = Call.parseSlot(call.at(at + 1));
         if (first > last) {
             throw CommandException.error("Start slot number " + first + " is greater than end slot number " + last);
         }
@@ -188,7 +188,7 @@ public final class SlotMigrationCommands implements Family {
 
     /// Returns false if the call cannot wait. It must not fail with "try again", because it has taken effect.
     private static boolean tryAwait(Call call, CompletableFuture<@Nullable String> outcome) {
-        if (!call.mayWait()) {
+        if (!call.mayBlockSession()) {
             return false;
         }
         try {

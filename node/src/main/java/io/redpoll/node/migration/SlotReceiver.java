@@ -148,9 +148,9 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             return "the source has a newer master";
         }
         try (var client = internalClients.open()) {
-            client.text().array(1 + request.getKeysCount());
-            client.text().bulk("UNLINK");
-            request.getKeysList().forEach(key -> client.text().bulk(key.toByteArray()));
+            client.commandBuffer().array(1 + request.getKeysCount());
+            client.commandBuffer().bulk("UNLINK");
+            request.getKeysList().forEach(key -> client.commandBuffer().bulk(key.toByteArray()));
             var refusal = Receiving.run(client);
             if (!refusal.isEmpty()) {
                 return refusal;
@@ -277,7 +277,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                 refuseIf(NO_MEMORY);
             }
             if (client != null && !data.getCommands().isEmpty()) {
-                client.text()
+                client.commandBuffer()
                         .append(Unpooled.directBuffer(data.getCommands().size())
                                 .writeBytes(data.getCommands().asReadOnlyByteBuffer()));
                 if (!data.getUnfinished()) {
@@ -373,7 +373,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         private static String run(InternalClient writer) {
             try {
-                var error = ReplyReader.firstError(writer.askWhile(DATABASE, Receiving::mayContinue));
+                var error = ReplyReader.firstError(writer.runForRepliesWhile(DATABASE, Receiving::mayContinue));
                 return error.isEmpty() && Context.current().isCancelled() ? TRANSFER_ENDED : error;
             } catch (IllegalArgumentException malformed) {
                 return ErrorText.of(malformed);

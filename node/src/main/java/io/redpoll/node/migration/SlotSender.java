@@ -186,7 +186,7 @@ final class SlotSender implements AutoCloseable {
     private void sendInParts(int slot, byte[] name) throws IOException, InterruptedException {
         var copy = pieces.partialCopy(keyBytes.of(name), access);
         pieces.unlink(name);
-        while (!copy.isOver()) {
+        while (!copy.isCompleteOrBroken()) {
             sendJournal();
             var slowCommand = lockSlot(slot);
             try {

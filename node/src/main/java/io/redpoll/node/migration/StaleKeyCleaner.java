@@ -94,6 +94,6 @@ public final class StaleKeyCleaner {
     }
 
     private static boolean tryUnlink(InternalClient client) throws InterruptedException {
-        return ReplyReader.firstError(client.ask(DATABASE)).isEmpty();
+        return ReplyReader.firstError(client.runForReplies(DATABASE)).isEmpty();
     }
 }

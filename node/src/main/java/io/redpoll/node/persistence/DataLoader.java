@@ -166,7 +166,7 @@ public final class DataLoader {
 
                 @Override
                 public int argumentsNeeded(int count) {
-                    replay.prepareFor(count);
+                    replay.prepareForArguments(count);
                     if (isRollback() && !CommandMemory.heapHasRoomFor(count)) {
                         throw new IllegalStateException("clients have left too little heap for a long command");
                     }
@@ -175,7 +175,7 @@ public final class DataLoader {
 
                 @Override
                 public void onFileEnd() {
-                    replay.finish();
+                    replay.awaitAllApplied();
                 }
 
                 @Override

@@ -81,7 +81,7 @@ public final class DataReloader {
     private boolean rollBackTo(long offset, AofWriter currentWriter) throws IOException {
         requireRoom(currentWriter);
         long lost = journal.end() - offset;
-        boolean lackedFunctions = libraries.lacksFunctions();
+        boolean lackedFunctions = libraries.hasUnloadedLibrary();
         currentWriter.close();
         @Nullable Path saved;
         try {
@@ -101,7 +101,7 @@ public final class DataReloader {
         undoneBytes.add(lost);
         undoneFile = saved == null ? "" : saved.toString();
         reloadForRollback();
-        if (libraries.lacksFunctions() && !lackedFunctions) {
+        if (libraries.hasUnloadedLibrary() && !lackedFunctions) {
             missing.skippedInLoad(); // clients may have held the heap that a library needs
         }
         missing.beforeFollowing();

@@ -68,7 +68,7 @@ public final class DumpCommands implements Family {
 
     private static void reserve(MemoryReservation reservation, long bytes) {
         if (!reservation.tryReserveNextStep(bytes)) {
-            throw CommandException.NEEDS_TOO_MUCH;
+            throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 
@@ -80,7 +80,7 @@ public final class DumpCommands implements Family {
                 call.reply().nil();
                 return;
             }
-            call.expect(value.length() / BYTES_RESTORED_IN_A_STEP);
+            call.expectWork(value.length() / BYTES_RESTORED_IN_A_STEP);
             writer.writeTypeAndKey(RdbType.STRING);
             writer.writeString(value);
         } else {
@@ -89,7 +89,7 @@ public final class DumpCommands implements Family {
                 call.reply().nil();
                 return;
             }
-            call.expectValue(key, BYTES_RESTORED_IN_A_STEP);
+            call.expectWorkOnValue(key, BYTES_RESTORED_IN_A_STEP);
             if (elements.type() == Type.LIST) {
                 // Its chunks are written as they are. So a list that is too large need not fill the memory first.
                 reserve(reservation, call.keys().memoryUsageBytes(key, Long.MAX_VALUE));
@@ -118,8 +118,8 @@ public final class DumpCommands implements Family {
     final Command restore = writes("restore" + RESTORE, GROWS)
             .does("Creates a key from a serialized value of DUMP.")
             .since("2.6.0", "O(N) where N is the size of the value")
-            .access(KeyAccess.REPLACES)
-            .also(Category.DANGEROUS)
+            .keyAccess(KeyAccess.REPLACES)
+            .extraCategories(Category.DANGEROUS)
             .by(this::restore);
 
     /// Replies with OK. The time to live is in milliseconds, 0 for none; with ABSTTL, it is a Unix time. If the key has
@@ -135,13 +135,13 @@ public final class DumpCommands implements Family {
                 replace = true;
             } else if (options.is("ABSTTL")) {
                 isAbsolute = true;
-            } else if (options.is("IDLETIME") && options.has(1) && frequency < 0) {
-                idleSeconds = options.number();
+            } else if (options.is("IDLETIME") && options.hasMore(1) && frequency < 0) {
+                idleSeconds = options.nextLong();
                 if (idleSeconds < 0) {
                     throw CommandException.INVALID_IDLETIME;
                 }
-            } else if (options.is("FREQ") && options.has(1) && idleSeconds < 0) {
-                long given = options.number();
+            } else if (options.is("FREQ") && options.hasMore(1) && idleSeconds < 0) {
+                long given = options.nextLong();
                 if (given < 0 || given > 255) {
                     throw CommandException.INVALID_FREQ;
                 }
@@ -150,7 +150,7 @@ public final class DumpCommands implements Family {
                 throw SYNTAX;
             }
         }
-        call.expect(call.at(3).length() / BYTES_RESTORED_IN_A_STEP);
+        call.expectWork(call.at(3).length() / BYTES_RESTORED_IN_A_STEP);
         var key = call.at(1);
         if (!replace && call.keys().exists(key)) {
             throw CommandException.BUSY_KEY;
@@ -194,8 +194,8 @@ public final class DumpCommands implements Family {
     private static void requireWhole(Call call, Slice payload) {
         try (var reader = new RdbReader(payload.address(), verified(payload))) {
             long bytes = reader.decompressedValueBytes();
-            call.expect(bytes / BYTES_RESTORED_IN_A_STEP);
-            call.session().requireRoom(bytes);
+            call.expectWork(bytes / BYTES_RESTORED_IN_A_STEP);
+            call.session().requireOffHeapRoom(bytes);
             call.requireMemory(bytes);
             var size = new ValueSize(call.streams().limits());
             if (!reader.readValue(size) || !reader.isAtEnd()) {
@@ -208,21 +208,21 @@ public final class DumpCommands implements Family {
     }
 
     private static void reserveValue(Call call, ValueSize size, Slice payload) {
-        call.memory().requireShortRecord(size.elementBytesMax());
+        call.memory().requireFitsInRecord(size.elementBytesMax());
         call.expectBytes(size.estimatedBytes());
-        if (!call.mustRun() && !call.control().isBelowCeiling(size.estimatedBytes())) {
+        if (!call.cannotBeRefused() && !call.control().isBelowCeiling(size.estimatedBytes())) {
             throw CommandException.OUT_OF_MEMORY;
         }
         call.memory().reserve(size.estimatedBytes() - payload.length()); // every write has room to store its arguments
         // Replicas and files may get each entry of a stream as one XADD, so it has the limit of that command.
-        call.memory().reserveHeap((long) CommandMemory.ARGUMENT_BYTES * size.entryWordsMax());
+        call.memory().reserveHeap((long) CommandMemory.BYTES_PER_ARGUMENT * size.entryWordsMax());
     }
 
     private static void restore(Call call, Slice key, Slice payload, long expiresAt, boolean isRelative) {
         if (expiresAt != 0 && expiresAt <= call.nowMs()) {
             if (call.keys().delete(key)) {
                 call.journalAs(2).bulk(JournalKeywords.DEL);
-                call.record().bulk(key);
+                call.journalRecord().bulk(key);
             }
             return;
         }
@@ -258,8 +258,8 @@ public final class DumpCommands implements Family {
     final Command restoreAsking = writes("restore-asking" + RESTORE, GROWS, ASKING)
             .does("Like RESTORE, for a slot that is being imported.")
             .since("3.0.0", "O(N) where N is the size of the value")
-            .access(KeyAccess.REPLACES)
-            .also(Category.DANGEROUS)
+            .keyAccess(KeyAccess.REPLACES)
+            .extraCategories(Category.DANGEROUS)
             .by(this::restoreAsking);
 
     /// Does nothing if the connection was closed while the command waited for a worker thread. After a failed MIGRATE,

@@ -46,7 +46,7 @@ public final class FunctionPayload {
                     throw CommandException.error("given type is not a function");
                 }
                 if (reader.decompressedStringBytes() > textBytesMax) {
-                    throw CommandException.TEXT_TOO_LONG;
+                    throw CommandException.ARGUMENT_TOO_LONG;
                 }
                 visitor.accept(reader.readString(text));
             }

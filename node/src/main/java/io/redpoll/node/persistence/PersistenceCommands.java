@@ -68,7 +68,7 @@ public final class PersistenceCommands implements Family {
         }
         var session = call.session();
         var work = BackgroundWork.begin(0);
-        session.await(() -> {});
+        session.beginWait(() -> {});
         background.execute(() -> {
             boolean saved;
             try {
@@ -108,7 +108,7 @@ public final class PersistenceCommands implements Family {
         }
         // As in Redis, a transaction only schedules the save (rdb.c, bgsaveCommand). Here, the reason is that a
         // transaction holds locks.
-        boolean isTransaction = !call.mayWait();
+        boolean isTransaction = !call.mayBlockSession();
         if (!isTransaction && begin(call.session())) {
             return;
         }
@@ -123,7 +123,8 @@ public final class PersistenceCommands implements Family {
         boolean begun = saver.begin(() -> session.connection()
                 .execute(() -> session.replyAndWake(reply -> reply.simple("Background saving started"))));
         if (begun) {
-            session.await(() -> {}); // the event loop that runs this will also run the task with the reply, but later
+            session.beginWait(
+                    () -> {}); // the event loop that runs this will also run the task with the reply, but later
         }
         return begun;
     }
@@ -132,7 +133,7 @@ public final class PersistenceCommands implements Family {
             .does("Returns the time of the last successful save.")
             .since("1.0.0", "O(1)")
             .tips("nondeterministic_output")
-            .also(Category.ADMIN, Category.DANGEROUS)
+            .extraCategories(Category.ADMIN, Category.DANGEROUS)
             .by(this::lastsave);
 
     /// Replies with the Unix time in seconds of the last RDB save, or of the node's start if there was none.

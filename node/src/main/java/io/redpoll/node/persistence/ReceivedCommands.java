@@ -43,7 +43,7 @@ public final class ReceivedCommands implements AutoCloseable {
             long room = PART_BYTES;
             for (long at = all.address(); at < end; ) {
                 int part = (int) Math.min(room, end - at);
-                int done = applier.applyComplete(at, part);
+                int done = applier.applyCompleteCommands(at, part);
                 if (done == 0 && (part == end - at || part == Integer.MAX_VALUE)) {
                     throw new IOException("the snapshot ends in the middle of a command");
                 }

@@ -156,7 +156,7 @@ public final class Reload {
             for (int length : pieces) {
                 try (var arena = Arena.ofConfined()) {
                     var piece = in.map(FileChannel.MapMode.READ_ONLY, position, length, arena);
-                    applier.applyEach(piece.address(), length);
+                    applier.applySnapshotCommands(piece.address(), length);
                 }
                 position += length;
             }

@@ -64,7 +64,7 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
         public void string(int keysDatabase, Slice key, Slice value, long expiresAtMs, int mark) {
             select(keysDatabase);
             if (value.length() > pieces.stringBytesMax()) {
-                keys.stringInParts(key, value, expiresAtMs, PIECE_BYTES);
+                keys.writeStringInParts(key, value, expiresAtMs, PIECE_BYTES);
             } else {
                 keys.string(keysDatabase, key, value, expiresAtMs, mark);
             }

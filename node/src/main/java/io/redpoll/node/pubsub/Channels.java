@@ -313,7 +313,7 @@ public final class Channels {
         }
         var subscriber = Objects.requireNonNullElseGet(subscriberOfSession.get(session), () -> addSubscriber(session));
         if (!subscriber.namesOf(kind).contains(name)) {
-            session.hold(heapBytes(name));
+            session.chargeHeap(heapBytes(name));
             subscriber.namesOf(kind).add(name);
             eventSubscriptions.addAndGet(mayGetEvents(kind, name) ? 1 : 0);
             listeners(kind).compute(name, (same, before) -> {
@@ -337,7 +337,7 @@ public final class Channels {
     }
 
     private Subscriber addSubscriber(Session session) {
-        session.hold(SUBSCRIBER_HEAP_BYTES);
+        session.chargeHeap(SUBSCRIBER_HEAP_BYTES);
         session.onDisconnect(this, () -> unsubscribeAll(session));
         var subscriber = new Subscriber(session, unsentBytesMax);
         subscriberOfSession.put(session, subscriber);
@@ -349,7 +349,7 @@ public final class Channels {
         var subscriber = subscriberOfSession.get(session);
         if (subscriber != null && subscriber.namesOf(kind).remove(name)) {
             removeSubscription(subscriber, kind, name);
-            session.hold(-heapBytes(name));
+            session.chargeHeap(-heapBytes(name));
             subscriber.updateCounts();
         }
     }
@@ -398,11 +398,11 @@ public final class Channels {
         for (var kind : Kind.values()) {
             for (var name : subscriber.namesOf(kind)) {
                 removeSubscription(subscriber, kind, name);
-                session.hold(-heapBytes(name));
+                session.chargeHeap(-heapBytes(name));
             }
             subscriber.namesOf(kind).clear();
         }
-        session.hold(-SUBSCRIBER_HEAP_BYTES);
+        session.chargeHeap(-SUBSCRIBER_HEAP_BYTES);
         subscriber.updateCounts();
     }
 

@@ -80,7 +80,7 @@ final class Invalidation implements Mailbox.PushMessage {
     }
 
     @Override
-    public Mailbox.SharedBytes shared() {
+    public Mailbox.SharedBytes sharedBytes() {
         return shared;
     }
 

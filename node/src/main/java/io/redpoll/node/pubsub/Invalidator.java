@@ -110,7 +110,7 @@ public final class Invalidator {
     public void release() {
         var to = Objects.requireNonNull(served);
         for (var message : heldMessages) {
-            to.mailbox().put(message, Invalidation.OF_MANY);
+            to.mailbox().putOrSummarize(message, Invalidation.OF_MANY);
         }
         heldMessages.clear();
         heldBytes = 0;
@@ -151,8 +151,8 @@ public final class Invalidator {
         to.reply().rawBytes(written);
     }
 
-    /// Notes that a session has read a call's keys, if the session [remembers][Session#remembersReads()] what it reads.
-    /// The keys are locked.
+    /// Notes that a session has read a call's keys, if the session [remembers][Session#tracksReadKeys()] what it
+    /// reads. The keys are locked.
     public void remember(Call call, Session reader) {
         var command = call.command();
         if (!command.hasKeys()) {
@@ -161,7 +161,7 @@ public final class Invalidator {
         long id = reader.delegation().client().id();
         command.findKeys(call, positions);
         for (int i = 0; i < positions.count(); i++) {
-            tracking.table().add(call.at(positions.at(i)), id);
+            tracking.table().add(call.at(positions.positionOf(i)), id);
             shrink(EVICTIONS_PER_KEY_MAX);
         }
     }
@@ -299,14 +299,14 @@ public final class Invalidator {
     }
 
     private void notifyTracker(Session tracker, KeyTracking mode, Invalidation message) {
-        if (mode.redirect() == 0) {
+        if (mode.redirectClientId() == 0) {
             send(tracker, message);
             return;
         }
-        var other = tracking.sessions().find(mode.redirect());
+        var other = tracking.sessions().find(mode.redirectClientId());
         if (other == null) {
-            mode.redirectBroken();
-            send(tracker, Invalidation.brokenRedirect(mode.redirect()));
+            mode.markRedirectBroken();
+            send(tracker, Invalidation.brokenRedirect(mode.redirectClientId()));
         } else {
             send(other, message.redirected());
         }
@@ -316,7 +316,7 @@ public final class Invalidator {
         if (to != current && to == served) {
             keepHeld(message);
         } else if (to != current) {
-            to.mailbox().put(message, Invalidation.OF_MANY);
+            to.mailbox().putOrSummarize(message, Invalidation.OF_MANY);
         } else if (isReplying) {
             keepOwn(message);
         } else if (ownBytes <= NAMES_BYTES_MAX) {

@@ -27,24 +27,24 @@ public final class Notifications {
     }
 
     /// Estimates the work of comparing all patterns with the channels to which a command publishes, itself or by the
-    /// events of its keys, in the steps of [Call#expect(long)]. Delivering the events counts from the second key
-    /// on.
+    /// events of its keys, in the steps of [Call#expectWork(long)]. Delivering the events counts from the second
+    /// key on.
     public long matchingSteps(Call call) {
         var command = call.command();
         if (channels.patternCount() == 0 && channels.eventSubscriptions() == 0) {
             return 0;
         }
         if (command.originalName().equals("publish")) {
-            return channels.matchingSteps(call.at(1)) + channels.waitingSteps(call.bytesFrom(1));
+            return channels.matchingSteps(call.at(1)) + channels.waitingSteps(call.argumentBytesFrom(1));
         }
         long steps = 0;
         if (on && command.hasKeys() && (command.isWrite || wants(Event.KEYMISS))) {
             steps = channels.waitingSteps(0);
-            var keys = call.positions();
+            var keys = call.keyPositions();
             command.findKeys(call, keys);
             steps += Math.max(0, keys.count() - 1L) * channels.eventSubscriptions();
             for (int i = 0; i < keys.count(); i++) {
-                steps += channels.matchingSteps(call.at(keys.at(i)));
+                steps += channels.matchingSteps(call.at(keys.positionOf(i)));
             }
         }
         return steps;

@@ -1,6 +1,6 @@
 package io.redpoll.node.pubsub;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -54,7 +54,7 @@ public final class PubSubCommands implements Family {
     final Command ssubscribe = subscription("ssubscribe shardchannel:key [shardchannel:key ...]")
             .does("Subscribes to sharded channels.")
             .since("7.0.0", "O(N) where N is the number of channels")
-            .access(KeyAccess.NAMES)
+            .keyAccess(KeyAccess.NAMES)
             .by(call -> subscribe(call, Kind.SHARD_CHANNEL));
 
     /// Replies, for each channel or pattern, with its name and the session's number of subscriptions. Shard channels
@@ -62,7 +62,7 @@ public final class PubSubCommands implements Family {
     private void subscribe(Call call, Kind kind) {
         // As in Redis, SSUBSCRIBE is refused in a transaction. SUBSCRIBE and PSUBSCRIBE are allowed for compatibility
         // with old clients (pubsub.c, ssubscribeCommand).
-        if (kind == Kind.SHARD_CHANNEL && call.session().isQueueing()) {
+        if (kind == Kind.SHARD_CHANNEL && call.session().isInMulti()) {
             throw CommandException.error("SSUBSCRIBE isn't allowed for a DENY BLOCKING client");
         }
         for (int i = 1; i < call.count(); i++) {
@@ -100,7 +100,7 @@ public final class PubSubCommands implements Family {
     final Command sunsubscribe = subscription("sunsubscribe [shardchannel:key [shardchannel:key ...]]")
             .does("Unsubscribes from sharded channels; without arguments, from all.")
             .since("7.0.0", "O(N) where N is the number of channels")
-            .access(KeyAccess.NAMES)
+            .keyAccess(KeyAccess.NAMES)
             .by(call -> unsubscribe(call, Kind.SHARD_CHANNEL));
 
     /// Replies, for each channel or pattern, with its name and a count as for [#subscribe(Call, Kind)]. The name is nil
@@ -136,7 +136,7 @@ public final class PubSubCommands implements Family {
 
     /// Replies with the number of clients of this node that got the message.
     void publish(Call call) {
-        call.expect(channels.matchingSteps(call.at(1)) + channels.waitingSteps(call.bytesFrom(1)));
+        call.expectWork(channels.matchingSteps(call.at(1)) + channels.waitingSteps(call.argumentBytesFrom(1)));
         reserveCopies(call);
         int receivers = channels.publish(call.at(1), call.at(2));
         broadcast.published(call.at(1), call.at(2));
@@ -146,32 +146,33 @@ public final class PubSubCommands implements Family {
     /// A message is copied to the heap for subscribers, for other nodes, and for replicas that speak RESP.
     private static void reserveCopies(Call call) {
         long bytes = 3L * Math.min(call.at(2).length(), Channels.MESSAGE_BYTES_MAX);
-        if (!call.mustRun()) {
+        if (!call.cannotBeRefused()) {
             call.memory().reserveHeap(bytes);
         } else if (bytes > HeapBudget.COMMANDS.bytesMax() || !LoadLimit.heapHasRoom(bytes)) {
-            throw CommandException.NEEDS_TOO_MUCH; // a master's message is dropped, and the replication continues
+            throw CommandException
+                    .NEEDS_TOO_MUCH_MEMORY; // a master's message is dropped, and the replication continues
         }
     }
 
     final Command spublish = runs("spublish shardchannel:key message", PUBSUB, LOADING, STALE, FAST, MAY_REPLICATE)
             .does("Publishes a message to a sharded channel.")
             .since("7.0.0", "O(N) where N is the number of listeners")
-            .access(KeyAccess.NAMES)
+            .keyAccess(KeyAccess.NAMES)
             .by(this::spublish);
 
     /// Replies with the number of clients of this node that got the message.
     void spublish(Call call) {
-        call.expect(channels.waitingSteps(call.bytesFrom(1)));
+        call.expectWork(channels.waitingSteps(call.argumentBytesFrom(1)));
         reserveCopies(call);
         int receivers = channels.publishInShard(call.at(1), call.at(2));
         broadcast.publishedInShard(call.at(1), call.at(2));
         call.reply().integer(receivers);
     }
 
-    final Command pubsub = holds("pubsub")
+    final Command pubsub = holdsSubcommands("pubsub")
             .does("Commands that describe channels.")
             .since("2.8.0", "Depends on the subcommand")
-            .only();
+            .asContainer();
 
     final Command pubsubChannels = runs("pubsub|channels [pattern]", PUBSUB, LOADING, STALE)
             .does("Lists the channels that have subscribers.")

@@ -82,7 +82,7 @@ final class Subscriber {
         }
 
         @Override
-        public Mailbox.SharedBytes shared() {
+        public Mailbox.SharedBytes sharedBytes() {
             return message.shared();
         }
 

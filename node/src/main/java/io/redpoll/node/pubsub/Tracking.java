@@ -64,7 +64,7 @@ public final class Tracking {
         if (prefixCount() + mode.prefixes().size() > PREFIXES_MAX) {
             throw tooManyPrefixes();
         }
-        session.hold(heapBytes(mode) - heapBytes(session.subscriptions().tracking()));
+        session.chargeHeap(heapBytes(mode) - heapBytes(session.subscriptions().tracking()));
         if (known.add(session)) {
             session.onDisconnect(this, () -> {
                 end(session);
@@ -72,7 +72,7 @@ public final class Tracking {
             });
         }
         trackers.add(session);
-        session.subscriptions().tracking(mode);
+        session.subscriptions().setTracking(mode);
         for (var prefix : mode.prefixes()) {
             prefixes = prefixes.with(prefix, session);
         }
@@ -94,8 +94,8 @@ public final class Tracking {
     /// Switches tracking off for a session. Must be called on the session's event loop. Keys that the session may
     /// have cached stay in the table until they change, or until no client uses tracking any more.
     public synchronized void end(Session session) {
-        session.hold(-heapBytes(session.subscriptions().tracking()));
-        session.subscriptions().tracking(null);
+        session.chargeHeap(-heapBytes(session.subscriptions().tracking()));
+        session.subscriptions().setTracking(null);
         if (!trackers.remove(session)) {
             return;
         }

@@ -49,7 +49,7 @@ public final class TrackingCommands implements Family {
 
     /// Replies with OK. With BCAST, the client keeps the prefixes of earlier calls.
     void clientTracking(Call call) {
-        call.requireShort(3);
+        call.requireArgumentsFitHeap(3);
         var wanted = new TrackingOptions();
         var options = call.optionsFrom(3);
         while (options.next()) {
@@ -88,7 +88,7 @@ public final class TrackingCommands implements Family {
         } else if (!mode.isOptOut()) {
             throw error("CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode.");
         }
-        mode.caching(true);
+        mode.setCachingFlag(true);
         call.reply().ok();
     }
 
@@ -104,7 +104,7 @@ public final class TrackingCommands implements Family {
     }
 
     private static long redirect(@Nullable KeyTracking mode) {
-        return mode == null ? -1 : mode.redirect();
+        return mode == null ? -1 : mode.redirectClientId();
     }
 
     final Command clientTrackinginfo = runs("client|trackinginfo", NOSCRIPT, LOADING, STALE)
@@ -143,7 +143,7 @@ public final class TrackingCommands implements Family {
         if (mode.isOptOut()) {
             flags.add("optout");
         }
-        if (mode.isCaching()) {
+        if (mode.hasCachingFlag()) {
             flags.add(mode.isOptIn() ? "caching-yes" : "caching-no");
         }
         if (mode.isNoLoop()) {
@@ -169,11 +169,11 @@ public final class TrackingCommands implements Family {
 
         /// As in Redis, options are parsed and checked before ON or OFF (networking.c, clientCommand).
         void read(Options options, Sessions sessions) {
-            if (options.is("REDIRECT") && options.has(1)) {
+            if (options.is("REDIRECT") && options.hasMore(1)) {
                 if (redirect != 0) {
                     throw error("A client can only redirect to a single other client");
                 }
-                redirect = options.number();
+                redirect = options.nextLong();
                 if (sessions.find(redirect) == null) {
                     throw error("The client ID you want redirect to does not exist");
                 }
@@ -185,7 +185,7 @@ public final class TrackingCommands implements Family {
                 optOut = true;
             } else if (options.is("NOLOOP")) {
                 noLoop = true;
-            } else if (options.is("PREFIX") && options.has(1)) {
+            } else if (options.is("PREFIX") && options.hasMore(1)) {
                 if (prefixes.size() == Tracking.PREFIXES_MAX) {
                     throw Tracking.tooManyPrefixes();
                 }

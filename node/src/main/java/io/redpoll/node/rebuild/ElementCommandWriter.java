@@ -9,138 +9,140 @@ import java.util.Objects;
 
 /// Writes a collection as the commands that rebuild it, each with a limited number of elements.
 final class ElementCommandWriter {
-    private static final byte[] HSET = KeyCommandWriter.word("HSET");
-    private static final byte[] HPEXPIREAT = KeyCommandWriter.word("HPEXPIREAT");
-    private static final byte[] FIELDS = KeyCommandWriter.word("FIELDS");
-    private static final byte[] SADD = KeyCommandWriter.word("SADD");
-    private static final byte[] RPUSH = KeyCommandWriter.word("RPUSH");
-    private static final byte[] ZADD = KeyCommandWriter.word("ZADD");
+    private static final byte[] HSET = KeyCommandWriter.asciiBytes("HSET");
+    private static final byte[] HPEXPIREAT = KeyCommandWriter.asciiBytes("HPEXPIREAT");
+    private static final byte[] FIELDS = KeyCommandWriter.asciiBytes("FIELDS");
+    private static final byte[] SADD = KeyCommandWriter.asciiBytes("SADD");
+    private static final byte[] RPUSH = KeyCommandWriter.asciiBytes("RPUSH");
+    private static final byte[] ZADD = KeyCommandWriter.asciiBytes("ZADD");
 
     /// The maximum number of elements in one command, as in Redis: AOF_REWRITE_ITEMS_PER_CMD (server.h).
-    private static final int BATCH = 64;
+    private static final int BATCH_ELEMENTS_MAX = 64;
 
     /// The maximum total size of a command's elements, unless it has only one element.
-    private static final long BATCH_BYTES = 64 * 1024;
+    private static final long BATCH_BYTES_MAX = 64 * 1024;
 
     private ElementCommandWriter() {}
 
-    /// @param between called between two commands
-    static void write(Slice key, ElementIterator value, RespWriter text, Runnable between) {
+    /// @param betweenCommands called between two commands
+    static void write(Slice key, ElementIterator value, RespWriter out, Runnable betweenCommands) {
         switch (value.type()) {
-            case Type.HASH -> hash(key, value, text, between);
-            case Type.SET -> names(SADD, key, value, text, between);
-            case Type.LIST -> names(RPUSH, key, value, text, between);
-            case Type.SORTED_SET -> sortedSet(key, value, text, between);
-            case Type.STREAM -> StreamCommandWriter.write(key, value.stream(), text, between);
+            case Type.HASH -> writeHash(key, value, out, betweenCommands);
+            case Type.SET -> writeListOrSet(SADD, key, value, out, betweenCommands);
+            case Type.LIST -> writeListOrSet(RPUSH, key, value, out, betweenCommands);
+            case Type.SORTED_SET -> writeSortedSet(key, value, out, betweenCommands);
+            case Type.STREAM -> StreamCommandWriter.write(key, value.stream(), out, betweenCommands);
             default ->
                 Objects.requireNonNull(value.moduleType())
-                        .rebuild(value.moduleRoot(), new ModuleCommandWriter(key, text, between));
+                        .rebuild(value.moduleRoot(), new ModuleCommandWriter(key, out, betweenCommands));
         }
     }
 
-    private static void hash(Slice key, ElementIterator fields, RespWriter text, Runnable between) {
-        var batch = new Batch(HSET, key, 2, text, between);
+    private static void writeHash(Slice key, ElementIterator fields, RespWriter out, Runnable betweenCommands) {
+        var batch = new Batch(HSET, key, 2, out, betweenCommands);
         while (fields.next()) {
             var name = fields.name();
             var value = fields.value();
-            batch.add((long) name.length() + value.length());
-            text.bulk(name);
-            text.bulk(value);
+            batch.beginElement((long) name.length() + value.length());
+            out.bulk(name);
+            out.bulk(value);
         }
-        batch.end();
+        batch.endCommand();
         if (fields.hasFieldExpiry()) {
-            fieldTimes(key, fields, text, between);
+            writeFieldExpiries(key, fields, out, betweenCommands);
         }
     }
 
-    private static void fieldTimes(Slice key, ElementIterator fields, RespWriter text, Runnable between) {
+    private static void writeFieldExpiries(
+            Slice key, ElementIterator fields, RespWriter out, Runnable betweenCommands) {
         fields.restart();
         while (fields.next()) {
             if (fields.fieldExpiresAtMs() != Strings.NO_EXPIRY) {
-                between.run();
-                begin(HPEXPIREAT, key, 4, text);
-                text.bulk(fields.fieldExpiresAtMs());
-                text.bulk(FIELDS);
-                text.bulk(1);
-                text.bulk(fields.name());
+                betweenCommands.run();
+                begin(HPEXPIREAT, key, 4, out);
+                out.bulk(fields.fieldExpiresAtMs());
+                out.bulk(FIELDS);
+                out.bulk(1);
+                out.bulk(fields.name());
             }
         }
     }
 
-    private static void names(byte[] command, Slice key, ElementIterator members, RespWriter text, Runnable between) {
-        var batch = new Batch(command, key, 1, text, between);
+    private static void writeListOrSet(
+            byte[] command, Slice key, ElementIterator members, RespWriter out, Runnable betweenCommands) {
+        var batch = new Batch(command, key, 1, out, betweenCommands);
         while (members.next()) {
             var name = members.name();
-            batch.add(name.length());
-            text.bulk(name);
+            batch.beginElement(name.length());
+            out.bulk(name);
         }
-        batch.end();
+        batch.endCommand();
     }
 
-    private static void sortedSet(Slice key, ElementIterator members, RespWriter text, Runnable between) {
-        var batch = new Batch(ZADD, key, 2, text, between);
+    private static void writeSortedSet(Slice key, ElementIterator members, RespWriter out, Runnable betweenCommands) {
+        var batch = new Batch(ZADD, key, 2, out, betweenCommands);
         while (members.next()) {
-            batch.add(members.name().length());
-            text.real(members.score());
-            text.bulk(members.name());
+            batch.beginElement(members.name().length());
+            out.real(members.score());
+            out.bulk(members.name());
         }
-        batch.end();
+        batch.endCommand();
     }
 
     /// A series of the same command for one key. Each takes as many elements as fit, at least one.
     private static final class Batch {
         private final byte[] command;
         private final Slice key;
-        private final int words;
-        private final RespWriter text;
-        private final Runnable between;
-        private int mark;
-        private int elements;
+        private final int argumentsPerElement;
+        private final RespWriter out;
+        private final Runnable betweenCommands;
+        private int commandStartOffset;
+        private int elementCount;
         private long bytes;
-        private boolean isAlone;
+        private boolean isSingleLargeElement;
 
-        /// @param words the number of arguments for each element
-        Batch(byte[] command, Slice key, int words, RespWriter text, Runnable between) {
+        /// @param argumentsPerElement the number of arguments for each element
+        Batch(byte[] command, Slice key, int argumentsPerElement, RespWriter out, Runnable betweenCommands) {
             this.command = command;
             this.key = key;
-            this.words = words;
-            this.text = text;
-            this.between = between;
+            this.argumentsPerElement = argumentsPerElement;
+            this.out = out;
+            this.betweenCommands = betweenCommands;
         }
 
         /// Begins another element of this many bytes; the caller then writes its words.
-        void add(long elementBytes) {
-            if (elements == BATCH || (elements > 0 && bytes + elementBytes > BATCH_BYTES)) {
-                end();
-                between.run();
+        void beginElement(long elementBytes) {
+            if (elementCount == BATCH_ELEMENTS_MAX || (elementCount > 0 && bytes + elementBytes > BATCH_BYTES_MAX)) {
+                endCommand();
+                betweenCommands.run();
             }
-            if (elements == 0) {
-                isAlone = elementBytes > BATCH_BYTES;
-                mark = text.size();
-                if (isAlone) {
-                    text.array(2 + words);
+            if (elementCount == 0) {
+                isSingleLargeElement = elementBytes > BATCH_BYTES_MAX;
+                commandStartOffset = out.size();
+                if (isSingleLargeElement) {
+                    out.array(2 + argumentsPerElement);
                 }
-                text.bulk(command);
-                text.bulk(key);
+                out.bulk(command);
+                out.bulk(key);
             }
-            elements++;
+            elementCount++;
             bytes += elementBytes;
         }
 
-        void end() {
+        void endCommand() {
             // Inserting the array header moves all bytes after it. To avoid that for a large element, `add` has already
             // written its header.
-            if (elements > 0 && !isAlone) {
-                text.insertArrayHeader(mark, 2 + words * elements);
+            if (elementCount > 0 && !isSingleLargeElement) {
+                out.insertArrayHeader(commandStartOffset, 2 + argumentsPerElement * elementCount);
             }
-            elements = 0;
+            elementCount = 0;
             bytes = 0;
         }
     }
 
-    private static void begin(byte[] command, Slice key, int words, RespWriter text) {
-        text.array(2 + words);
-        text.bulk(command);
-        text.bulk(key);
+    private static void begin(byte[] command, Slice key, int words, RespWriter out) {
+        out.array(2 + words);
+        out.bulk(command);
+        out.bulk(key);
     }
 }

@@ -11,71 +11,72 @@ import java.nio.charset.StandardCharsets;
 /// Writes the commands that build a key as it is now: `SET key value [PXAT ms]`, or what builds a collection and
 /// `PEXPIREAT`. Used by snapshots in text form and by the journal.
 public final class KeyCommandWriter implements SnapshotSink {
-    private static final byte[] SET = word("SET");
-    private static final byte[] PXAT = word("PXAT");
-    private static final byte[] PEXPIREAT = word("PEXPIREAT");
+    private static final byte[] SET = asciiBytes("SET");
+    private static final byte[] PXAT = asciiBytes("PXAT");
+    private static final byte[] PEXPIREAT = asciiBytes("PEXPIREAT");
 
-    private final RespWriter text;
-    private final Runnable between;
+    private final RespWriter out;
+    private final Runnable betweenCommands;
 
-    /// @param text receives the commands; the caller keeps ownership of it
-    public KeyCommandWriter(RespWriter text) {
-        this(text, () -> {});
+    /// @param out receives the commands; the caller keeps ownership of it
+    public KeyCommandWriter(RespWriter out) {
+        this(out, () -> {});
     }
 
-    /// @param between called between two commands that build one value, so that the caller can drain the writer
-    public KeyCommandWriter(RespWriter text, Runnable between) {
-        this.text = text;
-        this.between = between;
+    /// @param betweenCommands called between two commands that build one value, so that the caller can drain the
+    ///     writer
+    public KeyCommandWriter(RespWriter out, Runnable betweenCommands) {
+        this.out = out;
+        this.betweenCommands = betweenCommands;
     }
 
-    static byte[] word(String text) {
+    static byte[] asciiBytes(String text) {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
     @Override
     public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
         boolean expires = expiresAtMs != Strings.NO_EXPIRY;
-        text.array(expires ? 5 : 3);
-        text.bulk(SET);
-        text.bulk(key);
-        text.bulk(value);
+        out.array(expires ? 5 : 3);
+        out.bulk(SET);
+        out.bulk(key);
+        out.bulk(value);
         if (expires) {
-            text.bulk(PXAT);
-            text.bulk(Math.max(1, expiresAtMs)); // SET refuses 0, but a file of another server may contain it
+            out.bulk(PXAT);
+            out.bulk(Math.max(1, expiresAtMs)); // SET refuses 0, but a file of another server may contain it
         }
     }
 
     /// Writes a string as SETRANGE commands, for a key that does not exist. The expiry time and the last part come
     /// first, so that the value is never copied.
-    public void stringInParts(Slice key, Slice value, long expiresAtMs, int partBytes) {
+    public void writeStringInParts(Slice key, Slice value, long expiresAtMs, int partBytes) {
         if (expiresAtMs != Strings.NO_EXPIRY) {
             string(0, key, new Slice().point(value.address(), 0), expiresAtMs, 0);
         }
         for (int end = value.length(); end > 0; end -= partBytes) {
             int start = Math.max(0, end - partBytes);
-            between.run();
-            text.array(4);
-            text.bulk(JournalKeywords.SETRANGE);
-            text.bulk(key);
-            text.bulk(start);
-            text.bulk(value.address() + start, end - start);
+            betweenCommands.run();
+            out.array(4);
+            out.bulk(JournalKeywords.SETRANGE);
+            out.bulk(key);
+            out.bulk(start);
+            out.bulk(value.address() + start, end - start);
         }
     }
 
     @Override
     public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-        ElementCommandWriter.write(key, value, text, between);
-        expiry(key, expiresAtMs, text);
+        ElementCommandWriter.write(key, value, out, betweenCommands);
+        writeExpiry(key, expiresAtMs, out);
     }
 
     /// Writes a PEXPIREAT, unless the time is [Strings#NO_EXPIRY].
-    static void expiry(Slice key, long expiresAtMs, RespWriter text) {
+    static void writeExpiry(Slice key, long expiresAtMs, RespWriter out) {
         if (expiresAtMs != Strings.NO_EXPIRY) {
-            text.array(3);
-            text.bulk(PEXPIREAT);
-            text.bulk(key);
-            text.bulk(expiresAtMs);
+            out.array(3);
+            out.bulk(PEXPIREAT);
+            out.bulk(key);
+            out.bulk(expiresAtMs);
         }
     }
 }

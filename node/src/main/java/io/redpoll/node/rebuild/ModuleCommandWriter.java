@@ -7,40 +7,40 @@ import io.redpoll.proto.resp.RespWriter;
 /// Writes the commands that rebuild the value of a module type in RESP.
 final class ModuleCommandWriter implements CommandOutput {
     private final Slice key;
-    private final RespWriter text;
-    private final Runnable between;
-    private boolean isFirst = true;
+    private final RespWriter out;
+    private final Runnable betweenCommands;
+    private boolean isFirstCommand = true;
 
-    /// @param between called between two commands
-    ModuleCommandWriter(Slice key, RespWriter text, Runnable between) {
+    /// @param betweenCommands called between two commands
+    ModuleCommandWriter(Slice key, RespWriter out, Runnable betweenCommands) {
         this.key = key;
-        this.text = text;
-        this.between = between;
+        this.out = out;
+        this.betweenCommands = betweenCommands;
     }
 
     @Override
     public void command(String name, int arguments) {
-        if (!isFirst) {
-            between.run();
+        if (!isFirstCommand) {
+            betweenCommands.run();
         }
-        isFirst = false;
-        text.array(2 + arguments);
-        text.bulk(name);
-        text.bulk(key);
+        isFirstCommand = false;
+        out.array(2 + arguments);
+        out.bulk(name);
+        out.bulk(key);
     }
 
     @Override
     public void addArgument(long value) {
-        text.bulk(value);
+        out.bulk(value);
     }
 
     @Override
     public void addArgument(byte[] value) {
-        text.bulk(value);
+        out.bulk(value);
     }
 
     @Override
     public void addArgument(Slice value) {
-        text.bulk(value);
+        out.bulk(value);
     }
 }

@@ -16,13 +16,13 @@ import java.util.stream.IntStream;
 /// Writes the commands that build a large value at another server, in parts, while clients change the value. Used by
 /// one thread.
 ///
-/// Between two parts, the caller passes each command of the journal on the key to [#follow(Command, Arguments)]. A
-/// command is repeated at the target if it changes each element independently of the others: it then is right for the
-/// copied elements, and a later part overwrites the others. It is skipped if a later part contains its whole effect.
-/// Any other command *breaks* the copy, and the value must be copied at once instead.
+/// Between two parts, the caller passes each command of the journal on the key to [#trackCommand(Command, Arguments)].
+/// A command is repeated at the target if it changes each element independently of the others: it then is right for
+/// the copied elements, and a later part overwrites the others. It is skipped if a later part contains its whole
+/// effect. Any other command *breaks* the copy, and the value must be copied at once instead.
 public final class PartialCopy {
     /// How many members or chunks are measured to estimate the number of parts.
-    private static final int SAMPLES = 1_024;
+    private static final int SIZE_SAMPLE_COUNT = 1_024;
 
     private enum State {
         NEW,
@@ -34,34 +34,34 @@ public final class PartialCopy {
     private final Slice key;
     private final Access access;
     private final int partBytes;
-    private final RespWriter text;
-    private final Runnable between;
+    private final RespWriter out;
+    private final Runnable betweenCommands;
 
     private State state = State.NEW;
     private int type = Type.NONE;
 
     /// The start of the next part: an offset in a string, or a [position][ElementIterator#limitToPart(long, int)].
-    private long position;
+    private long nextPartPosition;
 
-    /// The number of a list's elements from [#position] on.
-    private long remaining;
+    /// The number of a list's elements from [#nextPartPosition] on.
+    private long remainingListElements;
 
     /// The first id of a stream's next part.
-    private StreamId nextId = StreamId.MIN;
+    private StreamId nextStreamId = StreamId.MIN;
 
     /// How many more parts the value would have if it had not grown.
     private long partsLeft;
 
     /// @param key must not exist at the target. Its bytes must stay valid until the copy is over
     /// @param partBytes the approximate size of a part
-    /// @param text receives the commands; the caller keeps ownership of it
-    /// @param between called after commands, so that the caller can drain the writer
-    public PartialCopy(Slice key, Access access, int partBytes, RespWriter text, Runnable between) {
+    /// @param out receives the commands; the caller keeps ownership of it
+    /// @param betweenCommands called after commands, so that the caller can drain the writer
+    public PartialCopy(Slice key, Access access, int partBytes, RespWriter out, Runnable betweenCommands) {
         this.key = key;
         this.access = access;
         this.partBytes = partBytes;
-        this.text = text;
-        this.between = between;
+        this.out = out;
+        this.betweenCommands = betweenCommands;
     }
 
     public Slice key() {
@@ -74,7 +74,7 @@ public final class PartialCopy {
     }
 
     /// Whether the copy is complete or broken.
-    public boolean isOver() {
+    public boolean isCompleteOrBroken() {
         return state == State.COMPLETE || state == State.BROKEN;
     }
 
@@ -86,13 +86,13 @@ public final class PartialCopy {
     /// Writes the next part, unless the copy is broken. The key's slot must be locked.
     public void writePart() {
         if (state == State.NEW) {
-            partsLeft = access.keys().memoryUsageBytes(key, SAMPLES) / partBytes + 1;
+            partsLeft = access.keys().memoryUsageBytes(key, SIZE_SAMPLE_COUNT) / partBytes + 1;
         }
         if (state != State.BROKEN) {
             partsLeft--;
             state = State.BROKEN; // unless the key still has a value that can be continued
             access.keys().exportKey(key, new PartWriter());
-            between.run();
+            betweenCommands.run();
         }
     }
 
@@ -100,35 +100,35 @@ public final class PartialCopy {
 
         @Override
         public void string(int database, Slice name, Slice value, long expiresAtMs, int mark) {
-            if (keepsType(Type.STRING) && position < value.length()) {
-                int length = (int) Math.min(partBytes, value.length() - position);
-                text.array(4);
-                text.bulk(JournalKeywords.SETRANGE);
-                text.bulk(key);
-                text.bulk(position);
-                text.bulk(new Slice().point(value.address() + position, length));
-                position += length;
-                endPart(position == value.length(), expiresAtMs);
+            if (recordOrMatchType(Type.STRING) && nextPartPosition < value.length()) {
+                int length = (int) Math.min(partBytes, value.length() - nextPartPosition);
+                out.array(4);
+                out.bulk(JournalKeywords.SETRANGE);
+                out.bulk(key);
+                out.bulk(nextPartPosition);
+                out.bulk(new Slice().point(value.address() + nextPartPosition, length));
+                nextPartPosition += length;
+                endPart(nextPartPosition == value.length(), expiresAtMs);
             }
         }
 
         @Override
         public void elements(int database, Slice name, ElementIterator value, long expiresAtMs, int mark) {
-            if (!keepsType(value.type()) || value.moduleType() != null) {
+            if (!recordOrMatchType(value.type()) || value.moduleType() != null) {
                 return;
             }
             if (type == Type.STREAM && value.count() > 0) {
                 endPart(writeStreamPart(value.stream()), expiresAtMs);
             } else if (type != Type.STREAM && value.packedValue() == null) {
-                position = value.limitToPart(position, partBytes);
-                remaining = value.count() - position;
-                ElementCommandWriter.write(key, value, text, between);
-                endPart(position == 0, expiresAtMs);
+                nextPartPosition = value.limitToPart(nextPartPosition, partBytes);
+                remainingListElements = value.count() - nextPartPosition;
+                ElementCommandWriter.write(key, value, out, betweenCommands);
+                endPart(nextPartPosition == 0, expiresAtMs);
             }
         }
     }
 
-    private boolean keepsType(int current) {
+    private boolean recordOrMatchType(int current) {
         type = type == Type.NONE ? current : type;
         return type == current;
     }
@@ -136,7 +136,7 @@ public final class PartialCopy {
     private void endPart(boolean isLast, long expiresAtMs) {
         state = isLast ? State.COMPLETE : State.PARTIAL;
         if (isLast) {
-            KeyCommandWriter.expiry(key, expiresAtMs, text);
+            KeyCommandWriter.writeExpiry(key, expiresAtMs, out);
         }
     }
 
@@ -144,28 +144,28 @@ public final class PartialCopy {
     private boolean writeStreamPart(StreamContent stream) {
         access.streams().open(key);
         long bytes = 0;
-        for (var entries = access.streams().entries(nextId, StreamId.MAX); entries.next(); ) {
+        for (var entries = access.streams().entries(nextStreamId, StreamId.MAX); entries.next(); ) {
             if (bytes >= partBytes) {
-                nextId = entries.id();
+                nextStreamId = entries.id();
                 return false;
             }
-            int before = text.size();
-            StreamCommandWriter.entry(key, entries, text);
-            bytes += text.size() - before;
+            int before = out.size();
+            StreamCommandWriter.writeEntry(key, entries, out);
+            bytes += out.size() - before;
         }
-        text.array(4);
-        text.bulk("XTRIM");
-        text.bulk(key);
-        text.bulk("MINID");
-        text.bulk(stream.firstId().toString());
-        StreamCommandWriter.metadata(key, stream, text, between);
+        out.array(4);
+        out.bulk("XTRIM");
+        out.bulk(key);
+        out.bulk("MINID");
+        out.bulk(stream.firstId().toString());
+        StreamCommandWriter.writeMetadata(key, stream, out, betweenCommands);
         return true;
     }
 
     /// Takes note of a command that has changed the key, or has read it to change another one.
     ///
     /// @return whether the target must run the command, after the parts so far
-    public boolean follow(Command command, Arguments arguments) {
+    public boolean trackCommand(Command command, Arguments arguments) {
         if (state != State.PARTIAL) {
             return false;
         }
@@ -174,77 +174,77 @@ public final class PartialCopy {
             return false;
         }
         return switch (type) {
-            case Type.STRING -> followString(name);
-            case Type.LIST -> followList(name, arguments);
-            case Type.STREAM -> followStream(command, arguments);
-            default -> followTable(name, arguments);
+            case Type.STRING -> trackStringCommand(name);
+            case Type.LIST -> trackListCommand(name, arguments);
+            case Type.STREAM -> trackStreamCommand(command, arguments);
+            default -> trackHashOrSetCommand(name, arguments);
         };
     }
 
-    private boolean followString(String name) {
+    private boolean trackStringCommand(String name) {
         return switch (name) {
             case "setrange", "setbit" -> true;
             case "append" -> false;
-            default -> breakCopy();
+            default -> abandonCopy();
         };
     }
 
-    private boolean followTable(String name, Arguments arguments) {
+    private boolean trackHashOrSetCommand(String name, Arguments arguments) {
         boolean isByMember = switch (name) {
             case "hset", "hmset", "hsetnx", "hdel", "hincrby", "hpexpireat", "hpersist" -> type == Type.HASH;
-            case "hsetex" -> type == Type.HASH && !has(arguments, "fnx") && !has(arguments, "fxx");
+            case "hsetex" -> type == Type.HASH && !hasOption(arguments, "fnx") && !hasOption(arguments, "fxx");
             case "sadd", "srem" -> type == Type.SET;
             case "zadd", "zincrby", "zrem" -> type == Type.SORTED_SET;
             default -> false;
         };
-        return isByMember || breakCopy();
+        return isByMember || abandonCopy();
     }
 
-    /// The target has the first [#position] elements of the list. A pop may remove elements of both parts.
-    private boolean followList(String name, Arguments arguments) {
+    /// The target has the first [#nextPartPosition] elements of the list. A pop may remove elements of both parts.
+    private boolean trackListCommand(String name, Arguments arguments) {
         long added = switch (name) {
             case "lpush", "lpushx", "rpush", "rpushx" -> arguments.count() - 2;
             case "lpop", "rpop" ->
                 arguments.count() == 2 ? -1 : -arguments.at(2).toLong();
             default -> 0;
         };
-        long length = position + remaining + added;
+        long length = nextPartPosition + remainingListElements + added;
         if (added == 0 || length <= 0) {
-            return breakCopy();
+            return abandonCopy();
         }
-        boolean isRepeated = name.startsWith("l") && position > 0;
+        boolean isRepeated = name.startsWith("l") && nextPartPosition > 0;
         if (isRepeated) {
-            position = Math.max(0, position + added);
-        } else if (position > length) {
-            text.array(3);
-            text.bulk("RPOP");
-            text.bulk(key);
-            text.bulk(position - length);
-            between.run();
-            position = length;
+            nextPartPosition = Math.max(0, nextPartPosition + added);
+        } else if (nextPartPosition > length) {
+            out.array(3);
+            out.bulk("RPOP");
+            out.bulk(key);
+            out.bulk(nextPartPosition - length);
+            betweenCommands.run();
+            nextPartPosition = length;
         }
-        remaining = length - position;
+        remainingListElements = length - nextPartPosition;
         return isRepeated;
     }
 
-    private boolean followStream(Command command, Arguments arguments) {
+    private boolean trackStreamCommand(Command command, Arguments arguments) {
         var container = command.container();
         return switch ((container == null ? command : container).originalName()) {
             case "xdel" -> true;
             // ACKED leaves gaps, so the last part could not repeat such trimming.
-            case "xadd", "xtrim" -> has(arguments, "acked") && breakCopy();
+            case "xadd", "xtrim" -> hasOption(arguments, "acked") && abandonCopy();
             case "xack", "xclaim", "xgroup" -> false;
-            default -> breakCopy();
+            default -> abandonCopy();
         };
     }
 
-    private static boolean has(Arguments arguments, String word) {
+    private static boolean hasOption(Arguments arguments, String word) {
         return IntStream.range(2, arguments.count())
                 .anyMatch(i -> arguments.at(i).is(word));
     }
 
     /// Returns false, because the target need not run any further command.
-    private boolean breakCopy() {
+    private boolean abandonCopy() {
         state = State.BROKEN;
         return false;
     }

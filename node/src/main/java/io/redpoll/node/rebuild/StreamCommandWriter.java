@@ -11,131 +11,132 @@ import io.redpoll.proto.resp.RespWriter;
 /// Writes a stream as the commands that rebuild it: its entries, its metadata, and its groups with their pending
 /// entries.
 final class StreamCommandWriter {
-    private static final byte[] XADD = KeyCommandWriter.word("XADD");
-    private static final byte[] XSETID = KeyCommandWriter.word("XSETID");
-    private static final byte[] XGROUP = KeyCommandWriter.word("XGROUP");
-    private static final byte[] XCLAIM = KeyCommandWriter.word("XCLAIM");
+    private static final byte[] XADD = KeyCommandWriter.asciiBytes("XADD");
+    private static final byte[] XSETID = KeyCommandWriter.asciiBytes("XSETID");
+    private static final byte[] XGROUP = KeyCommandWriter.asciiBytes("XGROUP");
+    private static final byte[] XCLAIM = KeyCommandWriter.asciiBytes("XCLAIM");
 
     private StreamCommandWriter() {}
 
-    /// @param between called between two commands
-    static void write(Slice key, StreamContent stream, RespWriter text, Runnable between) {
+    /// @param betweenCommands called between two commands
+    static void write(Slice key, StreamContent stream, RespWriter out, Runnable betweenCommands) {
         if (stream.length() == 0) {
-            createEmpty(key, text);
+            writeEmptyStream(key, out);
         }
         for (var entries = stream.entries(); entries.next(); ) {
-            between.run();
-            entry(key, entries, text);
+            betweenCommands.run();
+            writeEntry(key, entries, out);
         }
-        metadata(key, stream, text, between);
+        writeMetadata(key, stream, out, betweenCommands);
     }
 
     /// Writes the current entry.
-    static void entry(Slice key, StreamEntries entries, RespWriter text) {
-        text.array(3 + 2 * entries.fieldCount());
-        text.bulk(XADD);
-        text.bulk(key);
-        text.bulk(entries.idText());
+    static void writeEntry(Slice key, StreamEntries entries, RespWriter out) {
+        out.array(3 + 2 * entries.fieldCount());
+        out.bulk(XADD);
+        out.bulk(key);
+        out.bulk(entries.idText());
         while (entries.nextField()) {
-            text.bulk(entries.fieldName());
-            text.bulk(entries.value());
+            out.bulk(entries.fieldName());
+            out.bulk(entries.value());
         }
     }
 
     /// Writes all that follows the entries.
-    static void metadata(Slice key, StreamContent stream, RespWriter text, Runnable between) {
-        text.array(7);
-        text.bulk(XSETID);
-        text.bulk(key);
-        text.bulk(stream.lastId().toString());
-        text.bulk("ENTRIESADDED");
-        text.bulk(stream.entriesAdded());
-        text.bulk("MAXDELETEDID");
-        text.bulk(stream.maxDeletedId().toString());
+    static void writeMetadata(Slice key, StreamContent stream, RespWriter out, Runnable betweenCommands) {
+        out.array(7);
+        out.bulk(XSETID);
+        out.bulk(key);
+        out.bulk(stream.lastId().toString());
+        out.bulk("ENTRIESADDED");
+        out.bulk(stream.entriesAdded());
+        out.bulk("MAXDELETEDID");
+        out.bulk(stream.maxDeletedId().toString());
         for (int i = 0; i < stream.groupCount(); i++) {
-            between.run();
-            group(key, stream.group(i), text, between);
+            betweenCommands.run();
+            writeGroup(key, stream.group(i), out, betweenCommands);
         }
         var producers = stream.producers();
         if (producers != null) {
-            producers(key, producers, text, between);
+            writeProducers(key, producers, out, betweenCommands);
         }
     }
 
-    private static void producers(Slice key, StreamProducers producers, RespWriter text, Runnable between) {
-        text.array(6);
-        text.bulk("XCFGSET");
-        text.bulk(key);
-        text.bulk("IDMP-DURATION");
-        text.bulk(producers.retentionSeconds());
-        text.bulk("IDMP-MAXSIZE");
-        text.bulk(producers.idsMax());
+    private static void writeProducers(Slice key, StreamProducers producers, RespWriter out, Runnable betweenCommands) {
+        out.array(6);
+        out.bulk("XCFGSET");
+        out.bulk(key);
+        out.bulk("IDMP-DURATION");
+        out.bulk(producers.retentionSeconds());
+        out.bulk("IDMP-MAXSIZE");
+        out.bulk(producers.idsMax());
         for (int i = 0; i < producers.count(); i++) {
             producers.forEachId(i, (producer, id, entry) -> {
-                between.run();
-                text.array(5);
-                text.bulk("XIDMPRECORD");
-                text.bulk(key);
-                text.bulk(producer);
-                text.bulk(id);
-                text.bulk(entry.toString());
+                betweenCommands.run();
+                out.array(5);
+                out.bulk("XIDMPRECORD");
+                out.bulk(key);
+                out.bulk(producer);
+                out.bulk(id);
+                out.bulk(entry.toString());
             });
         }
     }
 
     /// As in Redis: adds an entry that is trimmed at once, which leaves an empty stream (aof.c, rewriteStreamObject).
-    private static void createEmpty(Slice key, RespWriter text) {
-        text.array(7);
-        text.bulk(XADD);
-        text.bulk(key);
-        text.bulk("MAXLEN");
-        text.bulk(0);
-        text.bulk("0-1");
-        text.bulk("x");
-        text.bulk("y");
+    private static void writeEmptyStream(Slice key, RespWriter out) {
+        out.array(7);
+        out.bulk(XADD);
+        out.bulk(key);
+        out.bulk("MAXLEN");
+        out.bulk(0);
+        out.bulk("0-1");
+        out.bulk("x");
+        out.bulk("y");
     }
 
-    private static void group(Slice key, StreamGroup group, RespWriter text, Runnable between) {
-        text.array(7);
-        text.bulk(XGROUP);
-        text.bulk("CREATE");
-        text.bulk(key);
-        text.bulk(group.name());
-        text.bulk(group.lastDeliveredId().toString());
-        text.bulk("ENTRIESREAD");
-        text.bulk(group.entriesRead());
+    private static void writeGroup(Slice key, StreamGroup group, RespWriter out, Runnable betweenCommands) {
+        out.array(7);
+        out.bulk(XGROUP);
+        out.bulk("CREATE");
+        out.bulk(key);
+        out.bulk(group.name());
+        out.bulk(group.lastDeliveredId().toString());
+        out.bulk("ENTRIESREAD");
+        out.bulk(group.entriesRead());
         for (int i = 0; i < group.consumerCount(); i++) {
-            between.run();
+            betweenCommands.run();
             var consumer = group.consumer(i);
-            text.array(5);
-            text.bulk(XGROUP);
-            text.bulk("CREATECONSUMER");
-            text.bulk(key);
-            text.bulk(group.name());
-            text.bulk(consumer.name());
+            out.array(5);
+            out.bulk(XGROUP);
+            out.bulk("CREATECONSUMER");
+            out.bulk(key);
+            out.bulk(group.name());
+            out.bulk(consumer.name());
             for (var pending = consumer.pendingEntries(); pending.next(); ) {
-                between.run();
-                claim(key, group, consumer.name(), pending, text);
+                betweenCommands.run();
+                writeXclaim(key, group, consumer.name(), pending, out);
             }
         }
     }
 
     /// FORCE makes the entry pending although no consumer had it before. Given twice, it does so even if the entry was
     /// deleted from the stream. Redis accepts that, and skips such an entry.
-    private static void claim(Slice key, StreamGroup group, Slice consumer, PendingEntries pending, RespWriter text) {
-        text.array(13);
-        text.bulk(XCLAIM);
-        text.bulk(key);
-        text.bulk(group.name());
-        text.bulk(consumer);
-        text.bulk(0);
-        text.bulk(pending.idText());
-        text.bulk("TIME");
-        text.bulk(pending.deliveredMs());
-        text.bulk("RETRYCOUNT");
-        text.bulk(pending.deliveryCount());
-        text.bulk("JUSTID");
-        text.bulk("FORCE");
-        text.bulk("FORCE");
+    private static void writeXclaim(
+            Slice key, StreamGroup group, Slice consumer, PendingEntries pending, RespWriter out) {
+        out.array(13);
+        out.bulk(XCLAIM);
+        out.bulk(key);
+        out.bulk(group.name());
+        out.bulk(consumer);
+        out.bulk(0);
+        out.bulk(pending.idText());
+        out.bulk("TIME");
+        out.bulk(pending.deliveredMs());
+        out.bulk("RETRYCOUNT");
+        out.bulk(pending.deliveryCount());
+        out.bulk("JUSTID");
+        out.bulk("FORCE");
+        out.bulk("FORCE");
     }
 }

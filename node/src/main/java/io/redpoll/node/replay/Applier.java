@@ -55,57 +55,57 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// A longer record is parsed one command at a time, because each parsed argument takes heap memory.
     private static final int PARSED_BYTES_MAX = 256 << 10;
 
-    private final @Nullable Consumer<String> failed;
+    private final @Nullable Consumer<String> onCommandFailure;
     private final Clock clock;
     private final CommandFinder finder;
     private final Keyspace keyspace;
     private final ChangeNotifier notifier;
-    private final KeyWaits waits;
-    private final boolean isServed;
+    private final KeyWaits keyWaits;
+    private final boolean servesClients;
     private final Access access;
-    private final HeldSlots held;
+    private final HeldSlots heldSlots;
     private final LongCommands longCommands;
     private final Call call;
     private final Session session;
     private final RespReader reader = new RespReader(RespLimits.MASTER);
     private final Requests requests = new Requests();
-    private final KeyPositions positions = new KeyPositions();
-    private final Slice name = new Slice();
+    private final KeyPositions keyPositions = new KeyPositions();
+    private final Slice commandName = new Slice();
     private final Slice[] prefetchedKeys = new Slice[PREFETCH_KEYS_MAX];
     private final ReceivedLibraries libraries = new ReceivedLibraries();
     private Slice[] arguments = new Slice[0];
     private @Nullable ReplayedScript script;
-    private boolean defersBroadcasts;
+    private boolean defersInvalidations;
 
     /// Set while a slow record holds locks.
     private LongCommands.@Nullable Running longCommand;
 
-    /// @param isServed whether clients use the keyspace
-    /// @param failed see [Appliers#forFile]; null if every command must succeed
+    /// @param servesClients whether clients use the keyspace
+    /// @param onCommandFailure see [Appliers#forFile]; null if every command must succeed
     Applier(
             CommandTable table,
             Keyspace keyspace,
-            boolean isServed,
+            boolean servesClients,
             Clock clock,
             ChangeNotifier notifier,
-            KeyWaits waits,
+            KeyWaits keyWaits,
             LongCommands longCommands,
-            @Nullable Consumer<String> failed) {
-        this.failed = failed;
+            @Nullable Consumer<String> onCommandFailure) {
+        this.onCommandFailure = onCommandFailure;
         this.clock = clock;
         this.finder = new CommandFinder(table, true);
         this.keyspace = keyspace;
         this.notifier = notifier;
-        this.waits = waits;
-        this.isServed = isServed;
+        this.keyWaits = keyWaits;
+        this.servesClients = servesClients;
         this.access = keyspace.openAccess();
         this.longCommands = longCommands;
-        this.held = new HeldSlots(keyspace.locks(), longCommands);
-        held.disableTimeout();
+        this.heldSlots = new HeldSlots(keyspace.locks(), longCommands);
+        heldSlots.disableTimeout();
         this.session = Session.withoutClient(
                 Caller.REPLAY, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
         this.call = new Call(this, access, session, Command.UNKNOWN);
-        session.replyLimit().discardReplies();
+        session.replyLimit().discardAllLargeReplies();
         call.discardLongRecords();
         access.setListener(this);
         for (int i = 0; i < PREFETCH_KEYS_MAX; i++) {
@@ -120,15 +120,15 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     ///     from a newer version
     public void apply(int db, long address, int length) {
         long end = address + length;
-        long next = read(address, end);
-        session.db(db);
+        long next = parseCommands(address, end);
+        session.selectDb(db);
         try {
             if (requests.count() == 1 && next == end) {
-                var command = find(0);
+                var command = findCommand(0);
                 call.begin(session, command, requests, 0);
-                runAlone(command);
+                lockAndRun(command);
             } else {
-                runTogether(address, next, end);
+                runAtomically(address, next, end);
             }
         } finally {
             requests.shrink();
@@ -137,56 +137,56 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     /// Lets records share their invalidations for clients in broadcast mode, as the commands of a client's
-    /// batch do. The caller must call [#broadcast()] soon after each one.
-    public void deferBroadcasts() {
-        defersBroadcasts = true;
+    /// batch do. The caller must call [#sendInvalidations()] soon after each one.
+    public void deferInvalidations() {
+        defersInvalidations = true;
     }
 
     /// Sends the invalidations that wait.
-    public void broadcast() {
+    public void sendInvalidations() {
         notifier.invalidator().endBatch();
     }
 
-    public boolean hasBroadcasts() {
+    public boolean hasPendingInvalidations() {
         return notifier.invalidator().hasBroadcasts();
     }
 
     /// @param next the address after the commands that are parsed already
-    private void runTogether(long address, long next, long end) {
-        lockAll(next, end);
+    private void runAtomically(long address, long next, long end) {
+        lockRecordSlots(next, end);
         long beganNs = System.nanoTime();
         try {
             if (next == end) {
-                runParsed(beganNs);
+                runParsedCommands(beganNs);
             } else {
                 for (long at = address; at < end; ) {
-                    at = read(at, end);
-                    runParsed(beganNs);
+                    at = parseCommands(at, end);
+                    runParsedCommands(beganNs);
                 }
             }
         } finally {
-            release();
+            releaseLocks();
         }
     }
 
     /// Tells the event loops not to wait for the locks of this record. They hold only its readers back.
     @Override
     public void handOffLoop() {
-        if (longCommand == null && isServed && held.holdsAny()) {
-            longCommand = longCommands.begin(held.holdsAll());
-            held.markLongHold();
+        if (longCommand == null && servesClients && heldSlots.holdsAny()) {
+            longCommand = longCommands.begin(heldSlots.holdsAll());
+            heldSlots.markLongHold();
         }
     }
 
-    private void release() {
-        held.release();
-        if (!defersBroadcasts) {
-            broadcast();
+    private void releaseLocks() {
+        heldSlots.release();
+        if (!defersInvalidations) {
+            sendInvalidations();
         }
         var ended = longCommand;
         if (ended != null) {
             longCommand = null;
-            held.clearLongHold();
+            heldSlots.clearLongHold();
             ended.end();
         }
     }
@@ -197,16 +197,16 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     /// Applies commands one by one instead of atomically, for snapshots. They begin in database 0.
-    public void applyEach(long address, int length) {
+    public void applySnapshotCommands(long address, int length) {
         begin();
-        if (applyComplete(address, length) != length) {
+        if (applyCompleteCommands(address, length) != length) {
             throw new IllegalStateException("%d bytes of a snapshot end within a command".formatted(length));
         }
     }
 
-    /// Makes the next call of [#applyComplete(long, int)] begin in database 0.
+    /// Makes the next call of [#applyCompleteCommands(long, int)] begin in database 0.
     public void begin() {
-        session.db(0);
+        session.selectDb(0);
         reader.forgetIncompleteRequest();
     }
 
@@ -215,16 +215,16 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     ///
     /// @return the number of bytes consumed. The caller passes the remaining bytes again, together with the next
     ///     part.
-    public int applyComplete(long address, int length) {
+    public int applyCompleteCommands(long address, int length) {
         int done = 0;
         do {
-            done += applyNext(address + done, length - done);
+            done += applyNextCommand(address + done, length - done);
         } while (requests.count() > 0);
         return done;
     }
 
     /// Parses only one command, because each parsed argument takes heap memory.
-    private int applyNext(long address, int length) {
+    private int applyNextCommand(long address, int length) {
         if (!CommandMemory.heapHasRoomFor(reader.parsedArgumentCount())) {
             throw new IllegalStateException("the snapshot has a command with too many arguments for the heap");
         }
@@ -235,16 +235,16 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             throw new IllegalStateException("the snapshot has data that is not a command: " + error);
         }
         if (requests.count() > 0) {
-            var command = find(0);
+            var command = findCommand(0);
             if (!command.isJournalled()) {
                 throw new IllegalStateException("the snapshot holds '" + command.name + "', which is not a write");
             }
             call.begin(session, command, requests, 0);
-            if (!isServed && command.name.equals("function|load")) {
+            if (!servesClients && command.name.equals("function|load")) {
                 libraries.add(call.at(call.count() - 1));
             } else {
                 access.requireLoadRoom(end - address);
-                runAlone(command);
+                lockAndRun(command);
             }
         }
         return (int) (end - address);
@@ -259,12 +259,12 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     ///
     /// @param count the number of arguments, including the command name, which comes first
     /// @throws IllegalArgumentException if the command is unknown or has the wrong number of arguments
-    Command find(Slice[] arguments, int count) {
+    Command findCommand(Slice[] arguments, int count) {
         var command = finder.find(arguments, count);
         if (command == Command.UNKNOWN || command.hasSubcommands()) {
             throw new IllegalArgumentException("unknown command '" + arguments[0] + "'");
         }
-        if (!command.accepts(count)) {
+        if (!command.acceptsArgumentCount(count)) {
             throw new IllegalArgumentException("wrong number of arguments for '" + command.name + "'");
         }
         return command;
@@ -272,18 +272,18 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     /// Applies one command of a file.
     void apply(Command command, int db, Slice[] arguments, int count) {
-        session.db(db);
+        session.selectDb(db);
         call.begin(session, command, arguments, count);
-        runAlone(command);
+        lockAndRun(command);
     }
 
     /// Applies commands of a file that have one key each.
-    void applyEach(CommandBatch batch, Runnable afterCommand) {
+    void applyBatch(CommandBatch batch, Runnable afterCommand) {
         for (int i = 0; i < batch.count(); i++) {
             if (i % PREFETCH_KEYS_MAX == 0) {
                 prefetch(batch, i);
             }
-            int count = batch.arguments(i);
+            int count = batch.argumentCount(i);
             if (count > arguments.length) {
                 growArguments(count);
             }
@@ -319,32 +319,32 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         }
     }
 
-    private void runAlone(Command command) {
+    private void lockAndRun(Command command) {
         requireArity(command);
         var handler = command.prepare(call); // without locks, so that a slow library delays no reader
-        if (command.looksElsewhere) {
-            held.holdAll();
+        if (command.usesUndeclaredKeys) {
+            heldSlots.lockAll();
         } else if (command.hasOneKey() && call.count() > command.firstKey) {
-            held.hold(call.at(command.firstKey).slot());
+            heldSlots.lockOnly(call.at(command.firstKey).slot());
         } else if (command.hasKeys()) {
-            held.begin();
-            command.findKeys(call, positions);
-            for (int k = 0; k < positions.count(); k++) {
-                held.add(call.at(positions.at(k)).slot());
+            heldSlots.begin();
+            command.findKeys(call, keyPositions);
+            for (int k = 0; k < keyPositions.count(); k++) {
+                heldSlots.add(call.at(keyPositions.positionOf(k)).slot());
             }
-            held.lockAdded();
+            heldSlots.lockAdded();
         } else if (command.isWrite) {
-            held.holdAll();
+            heldSlots.lockAll();
         }
         try {
             runHeld(command, handler);
         } finally {
-            release();
+            releaseLocks();
         }
     }
 
     /// Parses the next commands of a record into `requests`, and returns the address after them.
-    private long read(long from, long end) {
+    private long parseCommands(long from, long end) {
         requests.clear();
         reader.forgetIncompleteRequest();
         long next = reader.read(from, end, requests, end - from > PARSED_BYTES_MAX ? 1 : Integer.MAX_VALUE);
@@ -355,9 +355,10 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         return next;
     }
 
-    private Command find(int request) {
+    private Command findCommand(int request) {
         return requireKnown(
-                finder.find(requests, request), name.point(requests.address(request, 0), requests.length(request, 0)));
+                finder.find(requests, request),
+                commandName.point(requests.address(request, 0), requests.length(request, 0)));
     }
 
     private static Command requireKnown(Command found, Slice name) {
@@ -368,17 +369,17 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     /// Locks the slots of the parsed commands, and of those from `next` on, which it parses in their place.
-    private void lockAll(long next, long end) {
-        held.begin();
+    private void lockRecordSlots(long next, long end) {
+        heldSlots.begin();
         boolean needsAllSlots = addParsedSlots();
         for (long at = next; at < end; ) {
-            at = read(at, end);
+            at = parseCommands(at, end);
             needsAllSlots |= addParsedSlots();
         }
         if (needsAllSlots) {
-            held.holdAll();
+            heldSlots.lockAll();
         } else {
-            held.lockAdded();
+            heldSlots.lockAdded();
         }
     }
 
@@ -386,18 +387,18 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private boolean addParsedSlots() {
         boolean needsAllSlots = false;
         for (int i = 0; i < requests.count(); i++) {
-            var command = find(i);
+            var command = findCommand(i);
             call.begin(session, command, requests, i);
-            command.findKeys(call, positions);
-            for (int k = 0; k < positions.count(); k++) {
-                held.add(call.at(positions.at(k)).slot());
+            command.findKeys(call, keyPositions);
+            for (int k = 0; k < keyPositions.count(); k++) {
+                heldSlots.add(call.at(keyPositions.positionOf(k)).slot());
             }
-            needsAllSlots |= command.looksElsewhere || (!command.hasKeys() && command.isWrite);
+            needsAllSlots |= command.usesUndeclaredKeys || (!command.hasKeys() && command.isWrite);
         }
         return needsAllSlots;
     }
 
-    private void runParsed(long beganNs) {
+    private void runParsedCommands(long beganNs) {
         for (int i = 0; i < requests.count(); i++) {
             if (System.nanoTime() - beganNs > LoopLimits.TRANSACTION_NS_MAX) {
                 handOffLoop();
@@ -407,14 +408,14 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     private void run(int request) {
-        var command = find(request);
+        var command = findCommand(request);
         call.begin(session, command, requests, request);
         requireArity(command);
         runHeld(command, command.handler);
     }
 
     private void requireArity(Command command) {
-        if (!command.accepts(call.count())) {
+        if (!command.acceptsArgumentCount(call.count())) {
             throw new IllegalStateException("a record holds '" + command.name + "' with " + call.count()
                     + " arguments, which is the wrong number");
         }
@@ -427,24 +428,24 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         }
         call.memory().awaitRoom(0);
         // Clients may have taken the heap while the command waited for its locks.
-        access.requireReplicaHeap((long) CommandMemory.ARGUMENT_BYTES * call.count());
-        access.setReportsChanges(isServed && (notifier.isNeeded() || waits.isActive()));
+        access.requireReplicaHeap((long) CommandMemory.BYTES_PER_ARGUMENT * call.count());
+        access.setReportsChanges(servesClients && (notifier.isAnyObserverActive() || keyWaits.isActive()));
         if (call.count() > LoopLimits.ARGUMENTS_MAX) {
             handOffLoop();
         }
         try {
             run(command, handler, call);
         } catch (CommandException e) {
-            if (failed != null) {
-                failed.accept(command.name + ": " + e.getMessage());
+            if (onCommandFailure != null) {
+                onCommandFailure.accept(command.name + ": " + e.getMessage());
                 return;
             }
             throw new IllegalStateException("a record's '" + command.name + "' fails: " + e.getMessage(), e);
         } finally {
-            notifier.endChanges();
+            notifier.reportChangedKeys();
             session.reply().clear();
             if (call.count() > ARGUMENTS_KEPT_MAX) {
-                positions.clear();
+                keyPositions.clear();
                 access.releaseSourceArrays();
             }
         }
@@ -465,38 +466,38 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     @Override
-    public void changed(int database, Slice key, Event event) {
+    public void onChanged(int database, Slice key, Event event) {
         notifier.onWrite(database, key, event);
     }
 
     @Override
-    public void changedSilently(int database, Slice key) {
-        notifier.noteChanged(database, key);
+    public void onSilentChange(int database, Slice key) {
+        notifier.recordChangedKey(database, key);
     }
 
     @Override
-    public void removingMany() {
+    public void beforeSlowExpiryWork() {
         handOffLoop();
     }
 
     @Override
-    public void copying(long bytes) {
+    public void beforeCopy(long bytes) {
         call.expectBytes(bytes);
         call.memory().awaitRoom(bytes);
     }
 
     @Override
-    public void building(long bytes, long laterBytes) {
+    public void beforeResultGrows(long bytes, long laterBytes) {
         call.memory().awaitRoom(bytes + laterBytes);
     }
 
     @Override
-    public void onEvent(int database, Slice key, Event event) {
+    public void onAdditionalEvent(int database, Slice key, Event event) {
         notifier.onEvent(database, key, event);
     }
 
     @Override
-    public void removed(int database, Slice key, Removal why) {
+    public void beforeRemoval(int database, Slice key, Removal why) {
         throw new IllegalStateException("nothing expires while records are applied");
     }
 
@@ -507,7 +508,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     @Override
     public void flush(int database) {
-        if (isServed) {
+        if (servesClients) {
             notifier.flush(database, this::exists);
         } else {
             keyspace.flushLocked(database);
@@ -520,26 +521,26 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     @Override
-    public void exchange(int one, int other) {
-        if (isServed) {
-            notifier.swap(one, other, this::exists);
+    public void swapDatabases(int one, int other) {
+        if (servesClients) {
+            notifier.swapDatabases(one, other, this::exists);
         } else {
             keyspace.swapDatabasesLocked(one, other);
         }
     }
 
     @Override
-    public void await(Call waiting, AwaitedKeys awaited) {
+    public void blockOnKeys(Call waiting, AwaitedKeys awaited) {
         throw new IllegalStateException("a record holds a command that waits");
     }
 
     @Override
     public void runScript(Call call, ScriptCalls.Bounds bounds, Consumer<ScriptCalls> body) {
-        if (failed == null) {
+        if (onCommandFailure == null) {
             throw new IllegalStateException("a record holds a script");
         }
-        held.release();
-        held.holdAll();
+        heldSlots.release();
+        heldSlots.lockAll();
         if (script == null) {
             script = new ReplayedScript(this, session, finder, access);
         }
@@ -548,17 +549,17 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     @Override
-    public void changed() {
+    public void markNonKeyChange() {
         keyspace.countChange();
     }
 
     @Override
-    public void runQueued(Session queueing) {
+    public void runTransaction(Session queueing) {
         throw new IllegalStateException("a record holds EXEC");
     }
 
     @Override
-    public void discard(Session queueing) {
+    public void discardTransaction(Session queueing) {
         throw new IllegalStateException("a record holds DISCARD");
     }
 

@@ -14,26 +14,26 @@ import org.jspecify.annotations.Nullable;
 /// Creates the [Applier]s of a node. Safe for any thread.
 public final class Appliers {
     private final Supplier<CommandTable> commands;
-    private final Keyspace served;
+    private final Keyspace servedKeyspace;
     private final Clock clock;
     private final KeyspaceObservers observers;
-    private final KeyWaits waits;
+    private final KeyWaits keyWaits;
     private final LongCommands longCommands;
 
     /// @param commands called for each new applier, because some commands create appliers themselves
-    /// @param served the keyspace that clients use
+    /// @param servedKeyspace the keyspace that clients use
     public Appliers(
             Supplier<CommandTable> commands,
-            Keyspace served,
+            Keyspace servedKeyspace,
             Clock clock,
             KeyspaceObservers observers,
-            KeyWaits waits,
+            KeyWaits keyWaits,
             LongCommands longCommands) {
         this.commands = commands;
-        this.served = served;
+        this.servedKeyspace = servedKeyspace;
         this.clock = clock;
         this.observers = observers;
-        this.waits = waits;
+        this.keyWaits = keyWaits;
         this.longCommands = longCommands;
     }
 
@@ -47,12 +47,20 @@ public final class Appliers {
     /// Creates an applier for a file that another server may have written: it runs scripts, and skips commands that
     /// fail.
     ///
-    /// @param failed called with the name and the error of each command that fails
-    Applier forFile(Keyspace keyspace, Consumer<String> failed) {
-        return create(keyspace, observers.newNotifierForLoad(), failed);
+    /// @param onCommandFailure called with the name and the error of each command that fails
+    Applier forFile(Keyspace keyspace, Consumer<String> onCommandFailure) {
+        return create(keyspace, observers.newNotifierForLoad(), onCommandFailure);
     }
 
-    private Applier create(Keyspace keyspace, ChangeNotifier notifier, @Nullable Consumer<String> failed) {
-        return new Applier(commands.get(), keyspace, keyspace == served, clock, notifier, waits, longCommands, failed);
+    private Applier create(Keyspace keyspace, ChangeNotifier notifier, @Nullable Consumer<String> onCommandFailure) {
+        return new Applier(
+                commands.get(),
+                keyspace,
+                keyspace == servedKeyspace,
+                clock,
+                notifier,
+                keyWaits,
+                longCommands,
+                onCommandFailure);
     }
 }

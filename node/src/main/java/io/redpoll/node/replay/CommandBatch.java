@@ -16,14 +16,14 @@ final class CommandBatch {
     private final int[] databases = new int[COMMANDS_MAX];
 
     /// The offset at which each command's arguments begin. An extra entry marks the end of the last command.
-    private final int[] starts = new int[COMMANDS_MAX + 1];
+    private final int[] firstArgumentIndexes = new int[COMMANDS_MAX + 1];
 
-    private long[] addresses = new long[4 * COMMANDS_MAX];
-    private int[] lengths = new int[4 * COMMANDS_MAX];
+    private long[] argumentAddresses = new long[4 * COMMANDS_MAX];
+    private int[] argumentLengths = new int[4 * COMMANDS_MAX];
     private int count;
 
     boolean isFull() {
-        return count == COMMANDS_MAX || starts[count] > ARGUMENTS_MAX;
+        return count == COMMANDS_MAX || firstArgumentIndexes[count] > ARGUMENTS_MAX;
     }
 
     int count() {
@@ -36,25 +36,25 @@ final class CommandBatch {
 
     /// Frees the arrays for the arguments of an empty batch.
     void shrink() {
-        addresses = new long[0];
-        lengths = new int[0];
+        argumentAddresses = new long[0];
+        argumentLengths = new int[0];
     }
 
     void add(Command command, int database, Slice[] arguments, int argumentCount) {
-        int at = starts[count];
+        int at = firstArgumentIndexes[count];
         int end = at + argumentCount;
-        if (end > addresses.length) {
-            addresses = Arrays.copyOf(addresses, 2 * end);
-            lengths = Arrays.copyOf(lengths, 2 * end);
+        if (end > argumentAddresses.length) {
+            argumentAddresses = Arrays.copyOf(argumentAddresses, 2 * end);
+            argumentLengths = Arrays.copyOf(argumentLengths, 2 * end);
         }
         for (int i = 0; i < argumentCount; i++) {
-            addresses[at + i] = arguments[i].address();
-            lengths[at + i] = arguments[i].length();
+            argumentAddresses[at + i] = arguments[i].address();
+            argumentLengths[at + i] = arguments[i].length();
         }
         commands[count] = command;
         databases[count] = database;
         count++;
-        starts[count] = end;
+        firstArgumentIndexes[count] = end;
     }
 
     Command command(int index) {
@@ -65,13 +65,13 @@ final class CommandBatch {
         return databases[index];
     }
 
-    int arguments(int index) {
-        return starts[index + 1] - starts[index];
+    int argumentCount(int index) {
+        return firstArgumentIndexes[index + 1] - firstArgumentIndexes[index];
     }
 
     /// Points a slice at an argument of a command. Argument 0 is the command name.
     Slice argument(int index, int argument, Slice into) {
-        int at = starts[index] + argument;
-        return into.point(addresses[at], lengths[at]);
+        int at = firstArgumentIndexes[index] + argument;
+        return into.point(argumentAddresses[at], argumentLengths[at]);
     }
 }

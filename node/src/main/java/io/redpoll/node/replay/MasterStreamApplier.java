@@ -31,34 +31,34 @@ public final class MasterStreamApplier implements AutoCloseable {
     private static final int ERROR_BYTES_MAX = 512;
 
     /// What masters send besides writes, scripts and messages.
-    private static final Set<String> OTHER_COMMANDS =
+    private static final Set<String> ALLOWED_NON_WRITES =
             Set.of("ping", "replconf", "multi", "exec", "script|load", "script|flush");
 
     private final Dispatcher dispatcher;
-    private final int databases;
-    private final BiConsumer<String, String> failed;
+    private final int databaseCount;
+    private final BiConsumer<String, String> onCommandFailure;
     private final RespReader reader = new RespReader(RespLimits.MASTER);
     private final RespReader remainderReader = new RespReader(RespLimits.INTERNAL);
     private final Requests requests = new Requests();
     private final Slice token = new Slice();
     private Session session = newSession();
     private boolean isAcknowledgementWanted;
-    private long openBytes;
+    private long openTransactionBytes;
 
     /// @param dispatcher for this object alone
-    /// @param databases the number of databases of this node
-    /// @param failed called with the name and the error of each command that fails
-    public MasterStreamApplier(Dispatcher dispatcher, int databases, BiConsumer<String, String> failed) {
+    /// @param databaseCount the number of databases of this node
+    /// @param onCommandFailure called with the name and the error of each command that fails
+    public MasterStreamApplier(Dispatcher dispatcher, int databaseCount, BiConsumer<String, String> onCommandFailure) {
         this.dispatcher = dispatcher;
-        this.databases = databases;
-        this.failed = failed;
+        this.databaseCount = databaseCount;
+        this.onCommandFailure = onCommandFailure;
         dispatcher.disableLockTimeout();
     }
 
     private static Session newSession() {
         var session = Session.withoutClient(
                 Caller.MASTER, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
-        session.options().importSource(true);
+        session.options().setImportSource(true);
         return session;
     }
 
@@ -69,8 +69,8 @@ public final class MasterStreamApplier implements AutoCloseable {
         endSession();
         session = newSession();
         reader.reset();
-        openBytes = 0;
-        session.db(database);
+        openTransactionBytes = 0;
+        session.selectDb(database);
     }
 
     /// The database in which the next command runs.
@@ -79,8 +79,8 @@ public final class MasterStreamApplier implements AutoCloseable {
     }
 
     /// The number of bytes that belong to an open transaction, whose EXEC has not arrived yet.
-    public long openBytes() {
-        return openBytes;
+    public long openTransactionBytes() {
+        return openTransactionBytes;
     }
 
     /// Runs the complete commands, waiting while they are held back. The caller passes the remaining bytes again,
@@ -99,18 +99,18 @@ public final class MasterStreamApplier implements AutoCloseable {
         if (reader.error() != null) {
             throw new IllegalStateException("it sent data that is not a command: " + reader.error());
         }
-        requireDatabases();
-        requireReplicated();
+        requireValidSelects();
+        requireReplicableCommands();
         long done = address;
         while (requests.count() > 0) {
             int count = dispatcher.run(session, requests);
             if (session.isClosing()) {
                 throw new IllegalStateException("it sent a command whose reply is too large");
             }
-            checkReplies(count);
+            reportErrorReplies(count);
             session.reply().clear();
             if (count > 0) {
-                updateOpenBytes(count);
+                updateTransactionBytes(count);
                 requireRoomForTransaction();
                 done = requests.endAddress(count - 1);
                 requests.clear();
@@ -128,13 +128,13 @@ public final class MasterStreamApplier implements AutoCloseable {
 
     /// Checks that every SELECT names an existing database. This is done before anything runs, because after a failed
     /// SELECT the following commands would change the wrong database.
-    private void requireDatabases() {
+    private void requireValidSelects() {
         for (int i = 0; i < requests.count(); i++) {
-            if (name(i).is("SELECT") && requests.argumentCount(i) == 2) {
+            if (commandName(i).is("SELECT") && requests.argumentCount(i) == 2) {
                 token.point(requests.address(i, 1), requests.length(i, 1));
-                if (!token.isLong() || token.toLong() < 0 || token.toLong() >= databases) {
+                if (!token.isLong() || token.toLong() < 0 || token.toLong() >= databaseCount) {
                     throw new IllegalStateException("it uses database %s, and there are %d here (databases)"
-                            .formatted(token.begin(20), databases));
+                            .formatted(token.begin(20), databaseCount));
                 }
             }
         }
@@ -142,19 +142,19 @@ public final class MasterStreamApplier implements AutoCloseable {
 
     /// Refuses commands that no master sends. They could change the protocol, or make replies of any size. Also refuses
     /// the deletion of slots, because its record here would need the names of all their keys.
-    private void requireReplicated() {
+    private void requireReplicableCommands() {
         for (int i = 0; i < requests.count(); i++) {
             if (requests.isInline(i)) { // as in Redis: the stream may be out of step
                 throw new IllegalStateException("it sent an inline command");
             }
             var command = dispatcher.commandOf(session, requests, i);
-            if (command.name.equals("cluster|flushslot") || name(i).is("TRIMSLOTS")) {
+            if (command.name.equals("cluster|flushslot") || commandName(i).is("TRIMSLOTS")) {
                 throw new IllegalStateException("it has deleted whole slots, so a full resynchronization follows");
             }
             boolean isUnknown = command == Command.UNKNOWN || command.hasSubcommands(); // it fails, and is skipped
             if (!command.isJournalled()
                     && !command.has(Flag.MAY_REPLICATE)
-                    && !OTHER_COMMANDS.contains(command.name)
+                    && !ALLOWED_NON_WRITES.contains(command.name)
                     && !isUnknown) {
                 throw new IllegalStateException("it sent '" + command.name + "', which is not a write");
             }
@@ -171,19 +171,19 @@ public final class MasterStreamApplier implements AutoCloseable {
     }
 
     /// Adds up the size of an open transaction, from its MULTI on.
-    private void updateOpenBytes(int count) {
-        if (!session.isQueueing()) {
-            openBytes = 0;
+    private void updateTransactionBytes(int count) {
+        if (!session.isInMulti()) {
+            openTransactionBytes = 0;
             return;
         }
         long end = requests.endAddress(count - 1);
         for (int i = count - 1; i >= 0; i--) {
-            if (name(i).is("MULTI")) {
-                openBytes = end - requests.startAddress(i);
+            if (commandName(i).is("MULTI")) {
+                openTransactionBytes = end - requests.startAddress(i);
                 return;
             }
         }
-        openBytes += end - requests.startAddress(0);
+        openTransactionBytes += end - requests.startAddress(0);
     }
 
     private void requireRoomForTransaction() {
@@ -194,12 +194,12 @@ public final class MasterStreamApplier implements AutoCloseable {
     }
 
     /// Looks for errors in the replies to the first `count` requests. REPLCONF GETACK has no reply.
-    private void checkReplies(int count) {
+    private void reportErrorReplies(int count) {
         var replies =
                 new Slice().point(session.reply().address(), session.reply().size());
         int at = 0;
         for (int request = 0; request < count; request++) {
-            if (name(request).is("REPLCONF")) {
+            if (commandName(request).is("REPLCONF")) {
                 isAcknowledgementWanted = true;
                 continue;
             }
@@ -223,17 +223,17 @@ public final class MasterStreamApplier implements AutoCloseable {
     }
 
     private void reportError(int request, String error) {
-        if (!name(request).is("CLUSTER")) { // SYNCSLOTS only reports the state of a slot migration
-            failed.accept(name(request).begin(NAME_BYTES_MAX), error);
+        if (!commandName(request).is("CLUSTER")) { // SYNCSLOTS only reports the state of a slot migration
+            onCommandFailure.accept(commandName(request).begin(NAME_BYTES_MAX), error);
         }
     }
 
-    private Slice name(int request) {
+    private Slice commandName(int request) {
         return token.point(requests.address(request, 0), requests.length(request, 0));
     }
 
     /// Whether the master has asked for an acknowledgement since the last call.
-    public boolean takeAcknowledgementWanted() {
+    public boolean takeAckRequest() {
         boolean was = isAcknowledgementWanted;
         isAcknowledgementWanted = false;
         return was;
@@ -245,7 +245,7 @@ public final class MasterStreamApplier implements AutoCloseable {
     }
 
     private void endSession() {
-        dispatcher.closed(session);
+        dispatcher.onSessionClosed(session);
         session.reply().release();
     }
 }

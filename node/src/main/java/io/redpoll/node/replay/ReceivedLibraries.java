@@ -9,28 +9,28 @@ import java.util.List;
 /// complete, because functions do not belong to a keyspace. Used by one thread.
 public final class ReceivedLibraries {
     /// The heap of a text besides its bytes.
-    private static final int TEXT_BYTES = 64;
+    private static final int TEXT_OVERHEAD_BYTES = 64;
 
     private final List<byte[]> texts = new ArrayList<>();
-    private long bytes;
+    private long heapBytes;
 
     /// Adds a text, which the caller must not change afterwards.
     ///
     /// @throws IllegalStateException if the texts are too large for the heap
     public void add(byte[] text) {
-        requireRoom(text.length);
+        reserveHeap(text.length);
         texts.add(text);
     }
 
     /// Like [#add(byte[])], with a copy.
     void add(Slice text) {
-        requireRoom(text.length());
+        reserveHeap(text.length());
         texts.add(text.toBytes(Integer.MAX_VALUE));
     }
 
-    private void requireRoom(long length) {
-        bytes += TEXT_BYTES + length;
-        if (bytes > HeapBudget.COMMANDS.bytesMax() / 2) {
+    private void reserveHeap(long length) {
+        heapBytes += TEXT_OVERHEAD_BYTES + length;
+        if (heapBytes > HeapBudget.COMMANDS.bytesMax() / 2) {
             throw new IllegalStateException("the libraries of functions are too large for the heap");
         }
     }

@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Used by the thread that reads the file.
 public final class Replay implements AutoCloseable {
-    private static final int BATCHES = 4;
+    private static final int BATCHES_PER_LANE = 4;
 
     /// The most heap memory that the batches and the applier of a lane keep.
-    private static final int LANE_BYTES = 5 << 20;
+    private static final int HEAP_BYTES_PER_LANE = 5 << 20;
 
     /// So few commands run faster than another thread wakes up. A file may have a DEL, which runs alone, after each
     /// SET.
-    private static final int COMMANDS_WITHOUT_THREAD_MAX = 32;
+    private static final int INLINE_COMMANDS_MAX = 32;
 
     /// Defragments between two commands.
     @FunctionalInterface
@@ -58,7 +58,7 @@ public final class Replay implements AutoCloseable {
         int count = MemoryCeiling.PROCESS.bytes() > 0
                 ? 1
                 : Math.clamp(
-                        HeapBudget.COMMANDS.bytesMax() / LANE_BYTES,
+                        HeapBudget.COMMANDS.bytesMax() / HEAP_BYTES_PER_LANE,
                         1,
                         Runtime.getRuntime().availableProcessors());
         for (int i = 0; i < count; i++) {
@@ -68,25 +68,25 @@ public final class Replay implements AutoCloseable {
 
     /// Applies one command, now or later.
     ///
-    /// @param arguments the command name and its arguments. Their bytes must stay valid until [#finish()]
+    /// @param arguments the command name and its arguments. Their bytes must stay valid until [#awaitAllApplied()]
     /// @param count the number of arguments, including the name
     /// @throws IllegalArgumentException if there is no such command
     /// @throws IllegalStateException if an earlier command could not be run
     public void apply(int db, Slice[] arguments, int count) {
-        var command = serialApplier.find(arguments, count);
+        var command = serialApplier.findCommand(arguments, count);
         if (command.hasOneKey() && count > command.firstKey && count <= CommandBatch.ARGUMENTS_MAX) {
-            lane(arguments[command.firstKey].slot()).batch().add(command, db, arguments, count);
+            laneOfSlot(arguments[command.firstKey].slot()).batchWithRoom().add(command, db, arguments, count);
         } else {
-            finish();
+            awaitAllApplied();
             serialApplier.apply(command, db, arguments, count);
             afterCommand.run();
         }
     }
 
     /// Called before a command with this many arguments is read. A very long one may need the heap of all lanes.
-    public void prepareFor(int count) {
-        if (count > LANE_BYTES / CommandMemory.ARGUMENT_BYTES) {
-            finish();
+    public void prepareForArguments(int count) {
+        if (count > HEAP_BYTES_PER_LANE / CommandMemory.BYTES_PER_ARGUMENT) {
+            awaitAllApplied();
             lanes.forEach(Lane::shrink);
         }
     }
@@ -117,15 +117,15 @@ public final class Replay implements AutoCloseable {
     }
 
     /// The lane of a slot. Neighbouring slots share cache lines, so they belong to the same lane.
-    private Lane lane(int slot) {
+    private Lane laneOfSlot(int slot) {
         return lanes.get(slot * lanes.size() / HashSlot.COUNT);
     }
 
     /// Returns when all commands have been applied.
     ///
     /// @throws IllegalStateException if a command could not be applied
-    public void finish() {
-        lanes.forEach(Lane::finish);
+    public void awaitAllApplied() {
+        lanes.forEach(Lane::awaitAllApplied);
         var failed = failure.get();
         if (failed != null) {
             throw failed;
@@ -142,7 +142,7 @@ public final class Replay implements AutoCloseable {
     private void applyAndClear(Applier applier, CommandBatch batch) {
         try {
             if (failure.get() == null) {
-                applier.applyEach(batch, afterCommand);
+                applier.applyBatch(batch, afterCommand);
             }
         } catch (RuntimeException e) {
             failure.compareAndSet(null, e);
@@ -155,59 +155,59 @@ public final class Replay implements AutoCloseable {
     private final class Lane {
         private final Applier applier;
         private final ExecutorService thread;
-        private final Queue<CommandBatch> idle = new ConcurrentLinkedQueue<>();
+        private final Queue<CommandBatch> idleBatches = new ConcurrentLinkedQueue<>();
 
         /// One permit for each idle batch.
-        private final Semaphore free = new Semaphore(BATCHES);
+        private final Semaphore idlePermits = new Semaphore(BATCHES_PER_LANE);
 
-        private CommandBatch filling = new CommandBatch();
+        private CommandBatch currentBatch = new CommandBatch();
 
         private Lane(Applier applier, int number) {
             this.applier = applier;
             thread = Executors.newSingleThreadExecutor(
                     Thread.ofPlatform().name("load-" + number).daemon().factory());
-            for (int i = 0; i < BATCHES; i++) {
-                idle.add(new CommandBatch());
+            for (int i = 0; i < BATCHES_PER_LANE; i++) {
+                idleBatches.add(new CommandBatch());
             }
         }
 
         /// The batch to which the next command is added.
-        private CommandBatch batch() {
-            if (filling.isFull()) {
-                send();
+        private CommandBatch batchWithRoom() {
+            if (currentBatch.isFull()) {
+                submitBatch();
             }
-            return filling;
+            return currentBatch;
         }
 
-        private void send() {
-            free.acquireUninterruptibly();
-            var batch = filling;
-            filling = Objects.requireNonNull(idle.poll());
+        private void submitBatch() {
+            idlePermits.acquireUninterruptibly();
+            var batch = currentBatch;
+            currentBatch = Objects.requireNonNull(idleBatches.poll());
             thread.execute(() -> {
                 try {
                     applyAndClear(applier, batch);
                 } finally {
-                    idle.add(batch);
-                    free.release();
+                    idleBatches.add(batch);
+                    idlePermits.release();
                 }
             });
         }
 
-        private void finish() {
-            if (filling.count() > COMMANDS_WITHOUT_THREAD_MAX) {
-                send();
+        private void awaitAllApplied() {
+            if (currentBatch.count() > INLINE_COMMANDS_MAX) {
+                submitBatch();
             }
-            free.acquireUninterruptibly(BATCHES);
-            free.release(BATCHES);
-            if (filling.count() > 0) {
-                applyAndClear(serialApplier, filling);
+            idlePermits.acquireUninterruptibly(BATCHES_PER_LANE);
+            idlePermits.release(BATCHES_PER_LANE);
+            if (currentBatch.count() > 0) {
+                applyAndClear(serialApplier, currentBatch);
             }
         }
 
-        /// Frees the arrays that have grown. Call it after [#finish()].
+        /// Frees the arrays that have grown. Call it after [#awaitAllApplied()].
         private void shrink() {
-            filling.shrink();
-            idle.forEach(CommandBatch::shrink);
+            currentBatch.shrink();
+            idleBatches.forEach(CommandBatch::shrink);
         }
 
         private void close() {

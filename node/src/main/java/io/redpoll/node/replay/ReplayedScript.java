@@ -32,14 +32,14 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
         });
         call = new Call(control, access, () -> startedMs, session, Command.UNKNOWN);
         call.discardLongRecords();
-        session.delegation().workFor(replay);
+        session.delegation().chargeRepliesTo(replay);
     }
 
     /// Begins a script.
     ///
     /// @param nowMs the time from which the script's relative expiry times are counted
     void begin(int database, long nowMs) {
-        session.db(database);
+        session.selectDb(database);
         session.reply().setProtocol(2);
         startedMs = nowMs;
         startedNs = System.nanoTime();
@@ -57,11 +57,11 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
         if (command == Command.UNKNOWN || command.hasSubcommands()) {
             throw CommandException.SCRIPT_UNKNOWN_COMMAND;
         }
-        if (!command.accepts(count)) {
+        if (!command.acceptsArgumentCount(count)) {
             throw CommandException.SCRIPT_WRONG_ARITY;
         }
         if (command.has(Flag.NOSCRIPT)) {
-            throw CommandException.NOT_FROM_SCRIPT;
+            throw CommandException.NOT_ALLOWED_IN_SCRIPT;
         }
         call.begin(session, command, arguments, count);
         access.begin(session.db(), Access.BEFORE_ANY_EXPIRY);
@@ -74,7 +74,7 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
     }
 
     @Override
-    public void propagate(boolean does) {}
+    public void setPropagating(boolean does) {}
 
     /// A replayed script is never killed, because its writes would be missing.
     @Override
@@ -88,12 +88,12 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
     }
 
     @Override
-    public boolean staysWithinKeys() {
+    public boolean usedOnlyDeclaredKeys() {
         return false;
     }
 
     @Override
-    public long startedNs() {
+    public long startedAtNs() {
         return startedNs;
     }
 

@@ -19,12 +19,12 @@ public interface StoredLibraries {
         public void restore(byte[] text) {}
 
         @Override
-        public boolean lacksFunctions() {
+        public boolean hasUnloadedLibrary() {
             return false;
         }
 
         @Override
-        public Runnable replacement(List<byte[]> texts) {
+        public Runnable prepareReplacement(List<byte[]> texts) {
             return () -> {};
         }
     };
@@ -41,11 +41,11 @@ public interface StoredLibraries {
     void restore(byte[] text);
 
     /// Whether a library is kept without its functions.
-    boolean lacksFunctions();
+    boolean hasUnloadedLibrary();
 
     /// Compiles the libraries of a master. Nothing changes until the result is run, which is fast and replaces all
     /// other libraries.
     ///
     /// @throws CommandException if a text is not a library, or they are too large
-    Runnable replacement(List<byte[]> texts);
+    Runnable prepareReplacement(List<byte[]> texts);
 }

@@ -50,7 +50,7 @@ final class ReplicaWaits implements AcknowledgementListener {
     }
 
     private void begin(Wait wait, long timeoutMs) {
-        wait.session.await(wait);
+        wait.session.beginWait(wait);
         waits.add(wait);
         if (wait.replicas > 0) {
             // Replicas otherwise acknowledge only periodically.
@@ -104,7 +104,7 @@ final class ReplicaWaits implements AcknowledgementListener {
         Wait(Session session, boolean durable, int local, int replicas) {
             this.session = session;
             // the journal may have been replaced by a shorter one
-            this.position = Math.min(session.dependencies().writtenPosition(), journal.end());
+            this.position = Math.min(session.replyDependencies().writtenPosition(), journal.end());
             this.durable = durable;
             this.local = local;
             this.replicas = replicas;
@@ -142,9 +142,9 @@ final class ReplicaWaits implements AcknowledgementListener {
 
         private void write(RespWriter reply, @Nullable CommandException error) {
             if (error != null) {
-                reply.error(error.wire());
+                reply.error(error.wireBytes());
             } else if (lacksFile()) {
-                reply.error(CommandException.WAITAOF_WITHOUT_FILE.wire());
+                reply.error(CommandException.WAITAOF_WITHOUT_APPENDONLY.wireBytes());
             } else if (durable) {
                 reply.array(2);
                 reply.integer(local(position));
@@ -162,7 +162,7 @@ final class ReplicaWaits implements AcknowledgementListener {
         }
 
         @Override
-        public boolean needsOpenInput() {
+        public boolean endsOnHalfClose() {
             return true;
         }
 

@@ -113,7 +113,7 @@ public final class ReplicationCommands implements Family {
     private void change(Session session, Optional<HostAndPort> master) {
         var work = BackgroundWork.begin(
                 master.map(address -> 2L * address.host().length()).orElse(0L));
-        boolean isQueued = session.isQueueing();
+        boolean isQueued = session.isInMulti();
         if (isQueued) {
             onReplicaOf.accept(master); // for a CONFIG REWRITE that follows
             session.reply().ok();
@@ -157,7 +157,7 @@ public final class ReplicationCommands implements Family {
                 return earlier;
             }
             var changes = new PendingChanges();
-            session.await(changes);
+            session.beginWait(changes);
             return changes;
         }
 
@@ -259,7 +259,7 @@ public final class ReplicationCommands implements Family {
     final Command role = runs("role", NOSCRIPT, LOADING, STALE, FAST)
             .does("Returns the role of this node, with its replicas or its master.")
             .since("2.8.12", "O(N) where N is the number of replicas")
-            .also(Category.ADMIN, Category.DANGEROUS)
+            .extraCategories(Category.ADMIN, Category.DANGEROUS)
             .by(this::role);
 
     /// Replies with `master`, the position, and host, port and position of each replica; or `slave`, host and port of
@@ -297,7 +297,7 @@ public final class ReplicationCommands implements Family {
             .does("Waits until a number of replicas have the writes of this client.")
             .since("3.0.0", "O(1)")
             .tips("request_policy:all_shards", "response_policy:agg_min")
-            .also(Category.CONNECTION)
+            .extraCategories(Category.CONNECTION)
             .by(this::waitReplicas);
 
     /// Replies with the number of replicas that have the client's last write, after `timeout` milliseconds at the
@@ -309,7 +309,7 @@ public final class ReplicationCommands implements Family {
             throw CommandException.WAIT_ON_REPLICA;
         }
         int acknowledged = connectedReplicas.received(written(call));
-        if (acknowledged >= replicas || !call.mayWait()) {
+        if (acknowledged >= replicas || !call.mayBlockSession()) {
             call.reply().integer(acknowledged);
         } else {
             waits.await(call.session(), (int) Math.min(Integer.MAX_VALUE, replicas), timeoutMs);
@@ -320,7 +320,7 @@ public final class ReplicationCommands implements Family {
             .does("Waits until the writes of this client are on disk, here and on a number of replicas.")
             .since("7.2.0", "O(1)")
             .tips("request_policy:all_shards", "response_policy:agg_min")
-            .also(Category.CONNECTION)
+            .extraCategories(Category.CONNECTION)
             .by(this::waitaof);
 
     /// Replies with two numbers: 1 if this node has the client's last write on disk, otherwise 0; and the number of
@@ -339,12 +339,12 @@ public final class ReplicationCommands implements Family {
             throw CommandException.WAITAOF_ON_REPLICA;
         }
         if (local > 0 && !data.recovery().file().isAppendOnly()) {
-            throw CommandException.WAITAOF_WITHOUT_FILE;
+            throw CommandException.WAITAOF_WITHOUT_APPENDONLY;
         }
         long position = written(call);
         int localCount = waits.local(position);
         int replicaCount = connectedReplicas.durable(position);
-        if ((localCount >= local && replicaCount >= replicas) || !call.mayWait()) {
+        if ((localCount >= local && replicaCount >= replicas) || !call.mayBlockSession()) {
             call.reply().array(2);
             call.reply().integer(localCount);
             call.reply().integer(replicaCount);
@@ -355,6 +355,6 @@ public final class ReplicationCommands implements Family {
 
     /// The position in the journal after the client's last write. The writes of a running script are not included.
     private static long written(Call call) {
-        return call.session().delegation().origin().dependencies().writtenPosition();
+        return call.session().delegation().originSession().replyDependencies().writtenPosition();
     }
 }

@@ -5,7 +5,7 @@ import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.CHANGES_CLUSTER;
 import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.STALE;
-import static io.redpoll.node.error.CommandException.NO_CLUSTER;
+import static io.redpoll.node.error.CommandException.CLUSTER_DISABLED;
 import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.cluster.ControlLink;
@@ -75,7 +75,7 @@ public final class ResetCommands implements Family {
     void clusterReset(Call call) {
         var link = control;
         if (link == null) {
-            throw NO_CLUSTER;
+            throw CLUSTER_DISABLED;
         }
         if (call.count() > 2 && !call.at(2).is("HARD") && !call.at(2).is("SOFT")) {
             throw SYNTAX;

@@ -136,7 +136,7 @@ final class RoleEffects implements ShardRole.Effects {
     public void masterPeriodEnded(long masterPeriod, String reason) {
         gates.steppedDown(masterPeriod);
         replicas.endAll("the master stepped down: " + reason);
-        waits.endAll(CommandException.UNBLOCKED);
+        waits.endAll(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
         data.keyWaits().failAll();
     }
 

@@ -37,7 +37,7 @@ final class AcceptedCodeQuota implements MemoryQuota {
         try {
             return LuaCode.compile(source, name, (bytes, newBytes) -> {
                 if (!quota.tryResize(bytes + tokenBytes, newBytes + tokenBytes, 0)) {
-                    throw CommandException.NEEDS_TOO_MUCH;
+                    throw CommandException.NEEDS_TOO_MUCH_MEMORY;
                 }
             });
         } finally {
@@ -53,7 +53,7 @@ final class AcceptedCodeQuota implements MemoryQuota {
         boolean fits = quota.tryResize(bytes, bytes, 0);
         quota.end();
         if (!fits) {
-            throw CommandException.NEEDS_TOO_MUCH;
+            throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 

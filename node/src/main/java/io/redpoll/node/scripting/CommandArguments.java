@@ -28,10 +28,10 @@ final class CommandArguments {
     CommandArguments() {
         text.setGrowthCheck(bytes -> {
             if (bytes > Slice.VALUE_BYTES_MAX) {
-                throw CommandException.TEXT_TOO_LONG;
+                throw CommandException.ARGUMENT_TOO_LONG;
             }
             if (!reservation.tryReserveNextStep(bytes)) {
-                throw CommandException.NEEDS_TOO_MUCH;
+                throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
         });
         Arrays.setAll(slices, _ -> new Slice());

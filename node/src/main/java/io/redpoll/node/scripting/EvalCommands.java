@@ -1,6 +1,6 @@
 package io.redpoll.node.scripting;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ALLOW_BUSY;
@@ -51,7 +51,7 @@ public final class EvalCommands implements Family {
                     STALE)
             .does("Runs a Lua script.")
             .since("2.6.0", "Depends on the script.")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .replicatesIf(this::evalMayWrite)
             .preparedBy(call -> compiled(call, false))
             .by(this::eval);
@@ -86,7 +86,7 @@ public final class EvalCommands implements Family {
                     STALE)
             .does("Runs a cached Lua script by its SHA1.")
             .since("2.6.0", "Depends on the script.")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .replicatesIf(this::evalshaMayWrite)
             .by(this::evalsha);
 
@@ -118,8 +118,8 @@ public final class EvalCommands implements Family {
             return call.command().handler;
         }
         var cached = cache.withText(call, text);
-        if (cached == null && call.mayMove()) {
-            call.control().monitored(call);
+        if (cached == null && call.mayMoveToWorker()) {
+            call.control().sendToMonitors(call);
             throw OffloadException.INSTANCE;
         }
         var script = cached == null ? cache.evaluate(call, text) : cached;
@@ -172,10 +172,10 @@ public final class EvalCommands implements Family {
         });
     }
 
-    final Command script = holds("script")
+    final Command script = holdsSubcommands("script")
             .does("Commands for cached scripts.")
             .since("2.6.0", "Depends on the subcommand.")
-            .only();
+            .asContainer();
 
     final Command scriptLoad = runs("script|load script", NOSCRIPT, STALE)
             .does("Stores a script for EVALSHA.")
@@ -186,7 +186,7 @@ public final class EvalCommands implements Family {
     /// Replies with the SHA1.
     void scriptLoad(Call call) {
         if (call.at(2).length() > ScriptCache.COMPILED_ON_LOOP_BYTES_MAX) {
-            call.expect(Long.MAX_VALUE);
+            call.expectWork(Long.MAX_VALUE);
         }
         call.reply().bulk(cache.load(call, call.at(2)).sha);
     }
@@ -261,7 +261,7 @@ public final class EvalCommands implements Family {
     }
 
     final Command scriptHelp = runs("script|help", LOADING, STALE)
-            .does(CommandHelp.SENTENCE)
+            .does(CommandHelp.SUMMARY)
             .since("5.0.0", "O(1)")
             .by(CommandHelp::run);
 }

@@ -1,6 +1,6 @@
 package io.redpoll.node.scripting;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Command.writes;
@@ -100,7 +100,7 @@ public final class FunctionCommands implements Family {
                     STALE)
             .does("Calls a function of a library.")
             .since("7.0.0", "Depends on the function.")
-            .access(KeyAccess.EXCHANGES)
+            .keyAccess(KeyAccess.EXCHANGES)
             .replicatesIf(this::mayWrite)
             .by(this::fcall);
 
@@ -227,14 +227,14 @@ public final class FunctionCommands implements Family {
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
         }
-        call.expect(Long.MAX_VALUE);
+        call.expectWork(Long.MAX_VALUE);
         library.acquireLock(run);
     }
 
-    final Command function = holds("function")
+    final Command function = holdsSubcommands("function")
             .does("Commands for libraries of functions.")
             .since("7.0.0", "Depends on the subcommand.")
-            .only();
+            .asContainer();
 
     final Command functionLoad = writes("function|load [REPLACE] function-code", GROWS, NOSCRIPT)
             .does("Creates a library of functions from its source code.")
@@ -253,7 +253,7 @@ public final class FunctionCommands implements Family {
             }
             mayReplace = true;
         }
-        call.expect(Long.MAX_VALUE); // a library's text is a program, and may take long
+        call.expectWork(Long.MAX_VALUE); // a library's text is a program, and may take long
         var library = load(call, call.at(call.count() - 1));
         // It is not charged while the command waits for locks.
         Functions.requireRoom(Functions.heapBytes(library), heapBytesMax(call));
@@ -269,12 +269,12 @@ public final class FunctionCommands implements Family {
         if (call.data().isLoading()) {
             return Functions.STORED_HEAP_BYTES_MAX;
         }
-        return call.mustRun() ? Functions.ACCEPTED_HEAP_BYTES_MAX : functions.heapBytesMax();
+        return call.cannotBeRefused() ? Functions.ACCEPTED_HEAP_BYTES_MAX : functions.heapBytesMax();
     }
 
     private void requireAcceptable(Call call, List<FunctionLibrary> libraries, boolean replacesAll) {
         Functions.requireRoom(functions.heapBytesWith(libraries, replacesAll), heapBytesMax(call));
-        if (!replacesAll && !call.mustRun()) {
+        if (!replacesAll && !call.cannotBeRefused()) {
             functions.requireKnownNames(libraries);
         }
     }
@@ -287,7 +287,7 @@ public final class FunctionCommands implements Family {
         journal.bulk("LOAD");
         journal.bulk("REPLACE");
         journal.bulk(call.at(call.count() - 1));
-        call.control().changed();
+        call.control().markNonKeyChange();
         call.reply().bulk(library.name());
     }
 
@@ -314,7 +314,7 @@ public final class FunctionCommands implements Family {
         if (call.data().isLoading()) {
             return LibraryLoader.loadOrKeepText(text, scripts.engine(), functions);
         }
-        if (call.mustRun()) {
+        if (call.cannotBeRefused()) {
             return LibraryLoader.loadAccepted(text, scripts.engine());
         }
         return call.isFromServer()
@@ -333,7 +333,7 @@ public final class FunctionCommands implements Family {
         if (!functions.remove(call.at(2).toString())) {
             throw CommandException.error("Library not found");
         }
-        call.control().changed();
+        call.control().markNonKeyChange();
         call.reply().ok();
     }
 
@@ -346,13 +346,13 @@ public final class FunctionCommands implements Family {
     /// Replies with OK.
     void functionFlush(Call call) {
         if (call.count() > 3) {
-            throw CommandException.subcommandSyntax("function", call.at(1).toString());
+            throw CommandException.subcommandSyntaxError("function", call.at(1).toString());
         }
         if (call.count() == 3 && !call.at(2).is("ASYNC") && !call.at(2).is("SYNC")) {
             throw CommandException.error("FUNCTION FLUSH only supports SYNC|ASYNC option");
         }
         functions.clear();
-        call.control().changed();
+        call.control().markNonKeyChange();
         call.reply().ok();
     }
 
@@ -377,7 +377,7 @@ public final class FunctionCommands implements Family {
     /// Loads the libraries, and returns a handler that adds all of them or none, and replies with OK.
     private Handler functionsRestored(Call call) {
         if (call.count() > 4) {
-            throw CommandException.subcommandSyntax("function", call.at(1).toString());
+            throw CommandException.subcommandSyntaxError("function", call.at(1).toString());
         }
         boolean flushes = call.count() == 4 && call.at(3).is("FLUSH");
         boolean replaces = call.count() == 4 && call.at(3).is("REPLACE");
@@ -385,7 +385,7 @@ public final class FunctionCommands implements Family {
             throw CommandException.error(
                     "Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
         }
-        call.expect(Long.MAX_VALUE);
+        call.expectWork(Long.MAX_VALUE);
         var libraries = new ArrayList<FunctionLibrary>();
         long[] heapBytes = {0};
         long startedNs = System.nanoTime();
@@ -408,7 +408,7 @@ public final class FunctionCommands implements Family {
         } else {
             functions.addAll(libraries, replaces);
         }
-        call.control().changed();
+        call.control().markNonKeyChange();
         call.reply().ok();
     }
 
@@ -469,7 +469,7 @@ public final class FunctionCommands implements Family {
                 reply.bulk(function.description().bytes());
             }
             reply.bulk("flags");
-            var flags = function.flags().words();
+            var flags = function.flags().flagNames();
             reply.set(flags.size());
             flags.forEach(reply::simple);
         }
@@ -526,7 +526,7 @@ public final class FunctionCommands implements Family {
     }
 
     final Command functionHelp = runs("function|help", LOADING, STALE)
-            .does(CommandHelp.SENTENCE)
+            .does(CommandHelp.SUMMARY)
             .since("7.0.0", "O(1)")
             .by(CommandHelp::run);
 }

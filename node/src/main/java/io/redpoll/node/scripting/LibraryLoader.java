@@ -68,7 +68,8 @@ final class LibraryLoader {
     /// Loads a library that a master has accepted. It has no time limit, because a busy machine must not make a node
     /// refuse its files or its master's data.
     ///
-    /// @throws CommandException if the text is not a library; [CommandException#NEEDS_TOO_MUCH] if the heap is full
+    /// @throws CommandException if the text is not a library; [CommandException#NEEDS_TOO_MUCH_MEMORY] if the heap
+    ///     is full
     static FunctionLibrary loadAccepted(LuaString text, ScriptEngine engine) {
         return new LibraryLoader(true, null).load(text, engine, ACCEPTED_BYTES_MAX);
     }
@@ -86,7 +87,7 @@ final class LibraryLoader {
                 return library;
             }
         } catch (CommandException e) {
-            if (e != CommandException.NEEDS_TOO_MUCH) {
+            if (e != CommandException.NEEDS_TOO_MUCH_MEMORY) {
                 throw e;
             }
         }
@@ -188,9 +189,9 @@ final class LibraryLoader {
             code.execute(run);
         } catch (LuaError error) {
             if (accepted.hasRefused()) {
-                throw CommandException.NEEDS_TOO_MUCH;
+                throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
-            throw CommandException.ofLatin("ERR Error registering functions: " + ScriptEngine.message(error));
+            throw CommandException.ofLatin1("ERR Error registering functions: " + ScriptEngine.message(error));
         } catch (LuaStopped stopped) {
             throw timeout();
         } finally {
@@ -310,7 +311,7 @@ final class LibraryLoader {
                 throw raise(call, "unknown flag given");
             }
             try {
-                flags = flags.with(ScriptEngine.toLatin1(word));
+                flags = flags.withFlag(ScriptEngine.toLatin1(word));
             } catch (IllegalArgumentException unknown) {
                 throw raise(call, "unknown flag given");
             }

@@ -33,13 +33,13 @@ public final class LibraryStorage implements StoredLibraries {
     }
 
     @Override
-    public boolean lacksFunctions() {
+    public boolean hasUnloadedLibrary() {
         return functions.libraries().stream()
                 .anyMatch(library -> library.functions().isEmpty());
     }
 
     @Override
-    public Runnable replacement(List<byte[]> texts) {
+    public Runnable prepareReplacement(List<byte[]> texts) {
         var libraries = new ArrayList<FunctionLibrary>();
         long heapBytes = 0;
         for (var text : texts) {

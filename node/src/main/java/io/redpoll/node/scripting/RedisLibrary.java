@@ -128,7 +128,7 @@ final class RedisLibrary {
             running.calls.run(arguments.slices(), count);
             return running.engine.replies.read(run, running.calls.reply());
         } catch (CommandException e) {
-            return LuaReplyReader.error(run, run.newString(e.wire()));
+            return LuaReplyReader.error(run, run.newString(e.wireBytes()));
         } finally {
             arguments.clear();
         }
@@ -231,7 +231,7 @@ final class RedisLibrary {
         if (flags != (int) flags || ((int) flags & ~REPL_ALL) != 0) {
             throw raise(call, "Invalid replication flags. Please use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
         }
-        RunningScript.of(call.run()).calls.propagate(flags != 0);
+        RunningScript.of(call.run()).calls.setPropagating(flags != 0);
     }
 
     private static void aclCheckCommand(HostCall call) {

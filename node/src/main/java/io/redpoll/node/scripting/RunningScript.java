@@ -66,10 +66,10 @@ final class RunningScript {
         this.calls = calls;
         this.name = name;
         this.isFunction = isFunction;
-        this.startedNs = calls.startedNs();
+        this.startedNs = calls.startedAtNs();
         var session = call.session();
         this.isOnEventLoop = !session.isOffloaded() && session.connection().sharesThread();
-        this.mayOffload = call.mayMove();
+        this.mayOffload = call.mayMoveToWorker();
         this.holdsAllSlots = holdsAllSlots;
         this.call = call;
         this.command = isOnEventLoop ? List.of() : arguments(call);

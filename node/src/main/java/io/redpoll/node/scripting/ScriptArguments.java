@@ -39,7 +39,7 @@ final class ScriptArguments {
 
     /// The heap memory that the arguments need as Lua values.
     static long bytes(Call call) {
-        return (long) STRING_BYTES * (call.count() - FIRST_KEY) + call.bytesFrom(FIRST_KEY);
+        return (long) STRING_BYTES * (call.count() - FIRST_KEY) + call.argumentBytesFrom(FIRST_KEY);
     }
 
     /// Converts arguments to Lua values.

@@ -96,7 +96,7 @@ public final class ScriptCache {
         if (!scripts.containsKey(script.sha1)
                 && !MeasuredHeap.allowsGrowth(heap.usedBytes() + script.bytes, script.bytes)) {
             if (isPermanent) {
-                throw CommandException.NEEDS_TOO_MUCH;
+                throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
             return script;
         }
@@ -164,7 +164,7 @@ public final class ScriptCache {
     private static ScriptFlags flags(LuaString source, int end) {
         return end == 0
                 ? ScriptFlags.UNDECLARED
-                : ScriptFlags.ofFirstLine(source.substring(0, end).toString());
+                : ScriptFlags.parseShebang(source.substring(0, end).toString());
     }
 
     synchronized void flush() {

@@ -40,7 +40,7 @@ final class ScriptQuota implements MemoryQuota {
     static byte[] copy(Call call, Slice text, int bytesMax) {
         long bytes = 2L * Math.min(text.length(), bytesMax);
         if (bytes > FREE_BYTES && !call.isFromServer() && !MeasuredHeap.hasRoomForTemporary(bytes)) {
-            throw CommandException.NEEDS_TOO_MUCH;
+            throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
         return text.toBytes(bytesMax);
     }
@@ -73,13 +73,13 @@ final class ScriptQuota implements MemoryQuota {
     /// @throws CommandException if memory that no count has found fills the heap
     static void requireRoomForVariables() {
         if (!MeasuredHeap.allowsGrowth(FREE_BYTES / 8, FREE_BYTES / 8)) {
-            throw CommandException.NEEDS_TOO_MUCH;
+            throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 
     private void require(long bytes, long newBytes) {
         if (bytes > FREE_BYTES && !tryResize(bytes, newBytes, 0)) {
-            throw CommandException.NEEDS_TOO_MUCH;
+            throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 

@@ -77,11 +77,11 @@ public final class Scripts implements AutoCloseable {
     /// @throws OffloadException if it must run on another thread
     void run(Call call, String name, ScriptFlags flags, boolean mustRead, ScriptHistory history, Body body) {
         if (!call.session().isOffloaded()) {
-            call.control().monitored(call);
+            call.control().sendToMonitors(call);
         }
         // The arguments are copied for the script, and often again for the command that it calls.
         call.expectBytes(2 * ScriptArguments.bytes(call));
-        if ((!history.isQuick() || call.control().isStandby()) && call.mayMove()) {
+        if ((!history.isQuick() || call.control().isLoopHandedOff()) && call.mayMoveToWorker()) {
             throw OffloadException.INSTANCE;
         }
         if (isAtMemoryLimit() && !call.isFromServer()) {
@@ -113,7 +113,7 @@ public final class Scripts implements AutoCloseable {
         }
         var engine = engines.get();
         var run = body.begin(engine);
-        boolean holdsAllSlots = bounds.locksAllSlots() || call.session().isQueueing(); // as a transaction with a script
+        boolean holdsAllSlots = bounds.locksAllSlots() || call.session().isInMulti(); // as a transaction with a script
         var script = new RunningScript(engine, run, calls, name, body.isFunction(), call, holdsAllSlots);
         run.attach(script);
         if (acceptedQuota != null) {
@@ -149,7 +149,7 @@ public final class Scripts implements AutoCloseable {
             engine.end();
             script.end();
             if (ranToEnd) {
-                history.recordRun(calls.staysWithinKeys(), calls.elapsedNs());
+                history.recordRun(calls.usedOnlyDeclaredKeys(), calls.elapsedNs());
             }
             if (acceptedQuota != null) {
                 acceptedQuota.end();
@@ -166,7 +166,7 @@ public final class Scripts implements AutoCloseable {
     /// @return a task that must run when the script has ended
     private Runnable register(RunningScript script) {
         var registration = longCommands.begin(script.holdsAllSlots);
-        var busyTimer = timer.schedule(registration::overdue, busyReplyMs.getAsLong(), TimeUnit.MILLISECONDS);
+        var busyTimer = timer.schedule(registration::markOverdue, busyReplyMs.getAsLong(), TimeUnit.MILLISECONDS);
         return () -> {
             busyTimer.cancel(false);
             registration.end();
@@ -187,7 +187,7 @@ public final class Scripts implements AutoCloseable {
         }
         if (!isAnyRunning) {
             throw running.isEmpty()
-                    ? CommandException.NO_SCRIPT_RUNS
+                    ? CommandException.NO_SCRIPT_RUNNING
                     : functions ? CommandException.BUSY : CommandException.BUSY_FUNCTION;
         }
         if (!killed) {

@@ -39,6 +39,6 @@ final class AbsentCommands {
     static boolean contains(String name, CommandTable table) {
         return NAMES.contains(name)
                 || OF_MODULES.matcher(name).matches()
-                || table.all().stream().anyMatch(command -> command.name.equals(name));
+                || table.allCommands().stream().anyMatch(command -> command.name.equals(name));
     }
 }

@@ -1,6 +1,6 @@
 package io.redpoll.node.security;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -57,7 +57,7 @@ public final class AclCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command acl = holds("acl")
+    final Command acl = holdsSubcommands("acl")
             .does("Commands for users and their permissions.")
             .since("6.0.0", "Depends on the subcommand.")
             .by(CommandHelp::run);
@@ -71,8 +71,8 @@ public final class AclCommands implements Family {
     /// Replies with OK. The rules take effect together, or none of them does; from the next command on they hold for
     /// all connections of the user. Connections that subscribe to a channel which is no longer allowed are closed.
     void aclSetuser(Call call) {
-        call.secretFrom(3);
-        call.requireShort(2);
+        call.markSecretFrom(3);
+        call.requireArgumentsFitHeap(2);
         var rules = new ArrayList<String>();
         for (int i = 3; i < call.count(); i++) {
             rules.add(Users.text(call.at(i)));
@@ -88,7 +88,7 @@ public final class AclCommands implements Family {
 
     /// Replies with the number of users that were deleted.
     void aclDeluser(Call call) {
-        call.requireShort(2);
+        call.requireArgumentsFitHeap(2);
         var names = new ArrayList<String>();
         for (int i = 2; i < call.count(); i++) {
             names.add(Users.text(call.at(i)));
@@ -194,14 +194,14 @@ public final class AclCommands implements Family {
         if (call.count() == 2) {
             reply.array(Category.values().length);
             for (var category : Category.values()) {
-                reply.bulk(category.word());
+                reply.bulk(category.protocolName());
             }
             return;
         }
         var word = call.at(2).toString();
         for (var category : Category.values()) {
-            if (category.word().equals(Ascii.toLowerCase(word))) {
-                var commands = table.get().all().stream()
+            if (category.protocolName().equals(Ascii.toLowerCase(word))) {
+                var commands = table.get().allCommands().stream()
                         .filter(command -> command.categories().contains(category))
                         .toList();
                 reply.array(commands.size());
@@ -288,7 +288,7 @@ public final class AclCommands implements Family {
 
     /// Replies with OK, or the reason as text.
     void aclDryrun(Call call) {
-        call.secretFrom(4);
+        call.markSecretFrom(4);
         var user = users.find(Users.text(call.at(2)));
         if (user == null) {
             throw CommandException.error("User '" + call.at(2) + "' not found");
@@ -302,10 +302,10 @@ public final class AclCommands implements Family {
             throw CommandException.error("Command '" + call.at(3) + "' not found");
         }
         var meant = subcommand == null ? command : subcommand;
-        if (!meant.accepts(call.count() - 3)) {
+        if (!meant.acceptsArgumentCount(call.count() - 3)) {
             throw CommandException.wrongNumberOfArguments(meant.name);
         }
-        var denial = user.denial(meant, call.from(3), call.session().db(), call.positions(), PatternMatcher.begin());
+        var denial = user.denial(meant, call.from(3), call.session().db(), call.keyPositions(), PatternMatcher.begin());
         if (denial == null) {
             call.reply().ok();
         } else {
@@ -355,7 +355,7 @@ public final class AclCommands implements Family {
     }
 
     final Command aclHelp = runs("acl|help", LOADING, STALE)
-            .does(CommandHelp.SENTENCE)
+            .does(CommandHelp.SUMMARY)
             .since("6.0.0", "O(1)")
             .by(CommandHelp::run);
 }

@@ -95,14 +95,14 @@ public final class AclUser implements Authorization.UserWithRules {
     }
 
     @Override
-    public @Nullable CommandException refusal(Call call, Context context) {
+    public @Nullable CommandException permissionError(Call call, Context context) {
         if (isUnrestricted) {
             return null;
         }
         var transaction = context == Context.MULTI ? call.session().transaction() : null;
         int database = transaction == null ? call.session().db() : transaction.database();
         var matcher = PatternMatcher.begin(call);
-        var denial = denial(call.command(), call, database, call.positions(), matcher);
+        var denial = denial(call.command(), call, database, call.keyPositions(), matcher);
         if (denial == null) {
             return null;
         }
@@ -113,7 +113,7 @@ public final class AclUser implements Authorization.UserWithRules {
                 denial,
                 context == Context.EXEC ? Context.MULTI : context,
                 name,
-                call.session().delegation().origin());
+                call.session().delegation().originSession());
         return denial.error(name, context);
     }
 
@@ -146,7 +146,8 @@ public final class AclUser implements Authorization.UserWithRules {
     @Override
     public boolean mayRun(Call call) {
         return isUnrestricted
-                || denial(call.command(), call, call.session().db(), call.positions(), PatternMatcher.begin()) == null;
+                || denial(call.command(), call, call.session().db(), call.keyPositions(), PatternMatcher.begin())
+                        == null;
     }
 
     @Override
@@ -159,7 +160,7 @@ public final class AclUser implements Authorization.UserWithRules {
 
     private static boolean mayReadEveryKey(Permissions permissions, Call call, PatternMatcher matcher) {
         return permissions.keys().allowReadingAll()
-                && permissions.denial(call.command(), call, call.session().db(), call.positions(), matcher) == null;
+                && permissions.denial(call.command(), call, call.session().db(), call.keyPositions(), matcher) == null;
     }
 
     /// The user's name and rules, as one line.

@@ -86,7 +86,7 @@ final class CommandRules {
         }
         var next = new BitSet();
         if (allowsAll) {
-            next.set(0, table.all().size());
+            next.set(0, table.allCommands().size());
         } else {
             next.or(allowed);
         }
@@ -94,7 +94,7 @@ final class CommandRules {
         var category = category(name);
         var command = table.find(name);
         if (category != null) {
-            table.all().stream()
+            table.allCommands().stream()
                     .filter(member -> member.categories().contains(category))
                     .forEach(member -> setAllowed(member, allows, next, words));
         } else if (command != null) {
@@ -122,7 +122,7 @@ final class CommandRules {
 
     private static @Nullable Category category(String name) {
         for (var category : Category.values()) {
-            if (name.equals("@" + category.word())) {
+            if (name.equals("@" + category.protocolName())) {
                 return category;
             }
         }

@@ -48,7 +48,7 @@ public record Denial(Reason reason, String object, int position) {
     ///
     /// @param user the user's name, with one character for each byte
     CommandException error(String user, Authorization.Context context) {
-        return CommandException.ofLatin(
+        return CommandException.ofLatin1(
                 switch (context) {
                     case LUA -> "ERR ACL failure in script: " + text(user);
                     case EXEC -> CHANGED + textForChangedRules();

@@ -46,7 +46,7 @@ final class PatternMatcher {
         return matcher;
     }
 
-    /// Begins the check of a command that has not run yet. A match may then throw as [Call#expect(long)] does.
+    /// Begins the check of a command that has not run yet. A match may then throw as [Call#expectWork(long)] does.
     static PatternMatcher begin(Call call) {
         var matcher = begin();
         var session = call.session();
@@ -83,7 +83,7 @@ final class PatternMatcher {
         var call = offloadableCall;
         if (work > SLOW_WORK && call != null) {
             offloadableCall = null;
-            call.expect(Long.MAX_VALUE);
+            call.expectWork(Long.MAX_VALUE);
         }
         return !isExhausted();
     }

@@ -40,8 +40,8 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
         if (!keys.allowsAll() && command.hasKeys()) {
             command.findKeys(call, positions);
             for (int i = 0; i < positions.count(); i++) {
-                int at = positions.at(i);
-                if (!keys.allow(call.at(at), positions.access(i), matcher)) {
+                int at = positions.positionOf(i);
+                if (!keys.allow(call.at(at), positions.accessOf(i), matcher)) {
                     return Denial.of(Denial.Reason.KEY, call.at(at), at);
                 }
             }

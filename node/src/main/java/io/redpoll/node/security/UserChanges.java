@@ -200,7 +200,7 @@ public final class UserChanges {
             long addedBytes,
             Supplier<CompletableFuture<@Nullable String>> change,
             Consumer<RespWriter> success) {
-        if (!call.mayWait()) {
+        if (!call.mayBlockSession()) {
             throw CommandException.error("The users of a cluster cannot be changed in a transaction");
         }
         PendingOutcome.await(call, users.bytes() + addedBytes, () -> runSerially(change), success);

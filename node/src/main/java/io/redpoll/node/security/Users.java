@@ -154,7 +154,7 @@ public final class Users {
         // A password is also checked for unknown users, so that the time does not reveal whether the user exists.
         boolean isRight = (user == null ? Account.NEW : user.account()).acceptsPassword(password);
         if (user == null || !isRight) {
-            var context = session.isQueueing() ? Authorization.Context.MULTI : Authorization.Context.TOPLEVEL;
+            var context = session.isInMulti() ? Authorization.Context.MULTI : Authorization.Context.TOPLEVEL;
             log.denied(new Denial(Denial.Reason.AUTH, "AUTH", 0), context, shortened(name), session);
             return false;
         }

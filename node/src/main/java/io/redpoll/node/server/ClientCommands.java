@@ -1,6 +1,6 @@
 package io.redpoll.node.server;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -44,10 +44,10 @@ public final class ClientCommands implements Family {
         return Group.CONNECTION;
     }
 
-    final Command client = holds("client")
+    final Command client = holdsSubcommands("client")
             .does("Shows clients and changes their settings.")
             .since("2.4.0", "Depends on the subcommand")
-            .only();
+            .asContainer();
 
     final Command clientId = runs("client|id", NOSCRIPT, LOADING, STALE)
             .does("Returns the connection's number.")
@@ -200,14 +200,14 @@ public final class ClientCommands implements Family {
     /// Replies with OK for ON; OFF and SKIP have no reply. SKIP also suppresses the reply to the next command.
     void clientReply(Call call) {
         if (call.at(2).is("ON")) {
-            call.session().options().replyMode(ClientOptions.ReplyMode.ON);
+            call.session().options().setReplyMode(ClientOptions.ReplyMode.ON);
             call.reply().ok();
         } else if (call.at(2).is("OFF")) {
-            call.session().options().replyMode(ClientOptions.ReplyMode.OFF);
+            call.session().options().setReplyMode(ClientOptions.ReplyMode.OFF);
         } else if (!call.at(2).is("SKIP")) {
             throw SYNTAX;
         } else if (call.session().options().replyMode() != ClientOptions.ReplyMode.OFF) {
-            call.session().options().replyMode(ClientOptions.ReplyMode.SKIP_NEXT);
+            call.session().options().setReplyMode(ClientOptions.ReplyMode.SKIP_NEXT);
         }
     }
 
@@ -218,7 +218,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with OK.
     void clientNoEvict(Call call) {
-        call.session().options().noEvict(isOn(call));
+        call.session().options().setNoEvict(isOn(call));
         call.reply().ok();
     }
 
@@ -229,7 +229,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with OK.
     void clientStrict(Call call) {
-        call.session().dependencies().strict(isOn(call));
+        call.session().replyDependencies().strict(isOn(call));
         call.reply().ok();
     }
 
@@ -240,7 +240,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with OK.
     void clientNoTouch(Call call) {
-        call.session().options().noTouch(isOn(call));
+        call.session().options().setNoTouch(isOn(call));
         call.reply().ok();
     }
 
@@ -253,7 +253,7 @@ public final class ClientCommands implements Family {
     void clientCapa(Call call) {
         for (int i = 2; i < call.count(); i++) {
             if (call.at(i).is("redirect")) {
-                call.session().options().followsRedirects(true);
+                call.session().options().setFollowsRedirects(true);
             }
         }
         call.reply().ok();
@@ -271,7 +271,7 @@ public final class ClientCommands implements Family {
         if (isOn && !isImporting.getAsBoolean()) {
             throw CommandException.error("Server is not in import mode");
         }
-        call.session().options().importSource(isOn);
+        call.session().options().setImportSource(isOn);
         call.reply().ok();
     }
 

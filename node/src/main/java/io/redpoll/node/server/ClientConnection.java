@@ -223,12 +223,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             reject(PROTECTED_MODE_ERROR);
         } else if (sessions.count() < Math.min(limits.clientsMax(), ClientBudget.CONNECTIONS_MAX)
                 && sessions.budget().hasRoomForConnection()) {
-            sessions.budget().charge(ClientBudget.SESSION_BYTES);
+            sessions.budget().chargeHeapOrEvict(ClientBudget.SESSION_BYTES);
             sessions.add(session);
             isAdmitted = true;
         } else {
             isSurplus = true;
-            sessions.surplus().add(loop, () -> {
+            sessions.surplusConnections().add(loop, () -> {
                 if (!session.isClosing() && !isReleased) {
                     reject(TOO_MANY_CLIENTS_ERROR);
                 }
@@ -237,7 +237,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void reject(String error) {
-        sessions.reject();
+        sessions.countRejection();
         session.reply().error(error);
         session.markClosing(); // at once, because a request may be read before the connection is closed
         closeAfterReply();
@@ -317,10 +317,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         postponedBytes = 0;
         int readBytes = received.readableBytes();
         bytesReceived += readBytes;
-        sessions.received(readBytes);
+        sessions.countBytesReceived(readBytes);
         if (isSurplus
                 && !session.isClosing()
-                && (bytesReceived > readBytes || !SurplusConnections.isHandshake(received))) {
+                && (bytesReceived > readBytes || !SurplusConnections.isPeerHandshake(received))) {
             reject(TOO_MANY_CLIENTS_ERROR); // no limit applies to it, so it gets only one try
         }
         if (session.isClosing() || closesAfterCommand) {
@@ -343,8 +343,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             progressNs = session.info().lastActiveNs();
         }
         isTurnOpen = !isPlaintext;
-        if (input.get() != null || session.isQueueing() || session.isWaiting()) { // the last two keep a copy
-            sessions.budget().buffersGrew(session, readBytes);
+        if (input.get() != null || session.isInMulti() || session.isWaiting()) { // the last two keep a copy
+            sessions.budget().onBuffersGrown(session, readBytes);
         }
         // The handler for TLS keeps the whole buffer of a read that ends within a record.
         if (isPlaintext && channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads) {
@@ -372,12 +372,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// The size of a transaction's queued commands, which count like requests that have not run yet.
     private long queuedBytes() {
         var transaction = session.transaction();
-        return transaction == null ? 0 : transaction.bytes();
+        return transaction == null ? 0 : transaction.queueBytes();
     }
 
     private long queueCapacity() {
         var transaction = session.transaction();
-        return transaction == null ? 0 : transaction.capacity();
+        return transaction == null ? 0 : transaction.queueCapacityBytes();
     }
 
     /// Runs the complete requests in `input` and keeps the rest.
@@ -409,7 +409,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
         keepPendingInput();
         if (queueCapacity() > queueBefore) {
-            sessions.budget().buffersGrew(session, queueCapacity() - queueBefore);
+            sessions.budget().onBuffersGrown(session, queueCapacity() - queueBefore);
         }
         session.reply().shrink(); // only the size of replies that wait is checked
         if (!awaitsTask || session.reply().size() == 0 || !output.hasOnlyShortReplies()) {
@@ -535,11 +535,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         long bytes = reader.heldBytes();
         if (bytes != argumentHeapBytes) {
             try {
-                session.hold(bytes - argumentHeapBytes);
+                session.chargeHeap(bytes - argumentHeapBytes);
                 argumentHeapBytes = bytes;
             } catch (CommandException overLimit) {
                 reader.forgetIncompleteRequest();
-                session.reply().error(overLimit.wire());
+                session.reply().error(overLimit.wireBytes());
                 session.markClosing();
             }
         }
@@ -559,7 +559,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void flushOrDefer() {
-        if (session.isClosing() || session.isWaiting() || !gate.followsStream(session)) {
+        if (session.isClosing() || session.isWaiting() || !gate.repliesAfterReplicationSend(session)) {
             flush();
             return;
         }
@@ -610,7 +610,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     private boolean isBlocked() {
         var waiting = session.waiting();
-        return waiting != null && waiting.needsOpenInput();
+        return waiting != null && waiting.endsOnHalfClose();
     }
 
     private void flush() {
@@ -632,7 +632,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// connection there afterwards.
     private void unregister() {
         sessions.remove(session);
-        session.disconnected();
+        session.runDisconnectTasks();
     }
 
     private void onRepliesSent() {
@@ -714,14 +714,14 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 sessions.budget().countEviction();
             }
             sessions.remove(session);
-            sessions.budget().charge(-ClientBudget.SESSION_BYTES);
+            sessions.budget().chargeHeapOrEvict(-ClientBudget.SESSION_BYTES);
         }
         var waiting = session.waiting();
         if (waiting != null) {
             waiting.cancel();
         }
-        session.disconnected();
-        runner.closed(session);
+        session.runDisconnectTasks();
+        runner.onSessionClosed(session);
         session.releaseHeap();
         isReleased = true;
         session.reply().release();
@@ -884,7 +884,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             if (waiting == null) {
                 resumeNow();
             } else {
-                waiting.unblock(CommandException.UNBLOCKED);
+                waiting.unblock(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
             }
         });
     }

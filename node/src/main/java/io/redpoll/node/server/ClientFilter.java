@@ -82,10 +82,10 @@ final class ClientFilter {
     ///
     /// @throws CommandException in Redis's order of checks (networking.c, clientKillCommand)
     private ClientFilter read() {
-        call.requireShort(2);
+        call.requireArgumentsFitHeap(2);
         var options = call.optionsFrom(2);
         while (options.next()) {
-            if (!options.has(1)) {
+            if (!options.hasMore(1)) {
                 throw SYNTAX;
             }
             var word = Ascii.toUpperCase(options.current().toString());
@@ -185,7 +185,7 @@ final class ClientFilter {
                 throw CommandException.error(isList ? "Invalid client ID" : "client-id should be greater than 0");
             }
             ids.add(id.toLong());
-        } while (options.has(1) && isId(call.at(options.index() + 1)));
+        } while (options.hasMore(1) && isId(call.at(options.index() + 1)));
         return session -> ids.contains(session.id());
     }
 
@@ -200,7 +200,7 @@ final class ClientFilter {
                 throw CommandException.error("client-id should be greater than 0");
             }
             otherIds.add(id.toLong());
-        } while (options.has(1) && call.at(options.index() + 1).isLong());
+        } while (options.hasMore(1) && call.at(options.index() + 1).isLong());
         return session -> otherIds.contains(session.id());
     }
 

@@ -39,7 +39,7 @@ final class ClientLimitEnforcer {
 
     private void enforce() {
         try {
-            sessions.budget().enforce();
+            sessions.budget().enforceLimits();
             handshakes.closeIfOverfull();
             sinceClientCheckMs += periodMs;
             if (sinceClientCheckMs >= CLIENT_CHECK_PERIOD_MS) {

@@ -22,7 +22,7 @@ public final class ClientLine {
         long free = connection.inputBytesFree();
         long reply = session.reply().capacity();
         long output = connection.outputBytes();
-        long queued = transaction == null ? 0 : transaction.bytes();
+        long queued = transaction == null ? 0 : transaction.queueBytes();
         return "id=" + session.id()
                 + " addr=" + connection.remoteAddress()
                 + " laddr=" + connection.localAddress()
@@ -35,8 +35,8 @@ public final class ClientLine {
                 + " sub=" + session.subscriptions().channelCount()
                 + " psub=" + session.subscriptions().patternCount()
                 + " ssub=" + session.subscriptions().shardChannelCount()
-                + " multi=" + (transaction != null && transaction.isOpen() ? transaction.count() : -1)
-                + " watch=" + (transaction == null ? 0 : transaction.watched())
+                + " multi=" + (transaction != null && transaction.isOpen() ? transaction.commandCount() : -1)
+                + " watch=" + (transaction == null ? 0 : transaction.watchedKeyCount())
                 + " qbuf=" + input
                 + " qbuf-free=" + free
                 + " argv-mem=0" // arguments stay where they came
@@ -50,7 +50,7 @@ public final class ClientLine {
                 + " events=" + (output > 0 ? "rw" : "r")
                 + " cmd=" + (command == null ? "NULL" : command)
                 + " user=" + Ascii.truncate(session.user().name(), USER_LENGTH_MAX, "...")
-                + " redir=" + (tracking == null ? -1 : tracking.redirect())
+                + " redir=" + (tracking == null ? -1 : tracking.redirectClientId())
                 + " resp=" + session.reply().protocol()
                 + " lib-name=" + text(session.info().libraryName())
                 + " lib-ver=" + text(session.info().libraryVersion())
@@ -71,12 +71,12 @@ public final class ClientLine {
         append(flags, 'S', session.isReplica());
         append(flags, 'O', session.subscriptions().isMonitor());
         append(flags, 'P', session.subscriptions().isSubscriber());
-        append(flags, 'x', session.isQueueing());
+        append(flags, 'x', session.isInMulti());
         append(flags, 'b', session.isWaiting());
         append(flags, 't', tracking != null);
         append(flags, 'R', tracking != null && tracking.isRedirectBroken());
         append(flags, 'B', tracking != null && tracking.isBroadcast());
-        append(flags, 'd', transaction != null && transaction.isTouched());
+        append(flags, 'd', transaction != null && transaction.isWatchedKeyTouched());
         append(flags, 'c', session.isClosing());
         append(flags, 'U', session.connection().isLocalSocket());
         append(flags, 'r', session.options().isReadonly());

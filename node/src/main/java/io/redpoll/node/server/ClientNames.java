@@ -18,7 +18,7 @@ final class ClientNames {
     /// Like [#requireValid(Slice)], with a description for the error.
     static Slice requireValid(Slice text, String what) {
         if (text.length() > BYTES_MAX) {
-            throw CommandException.TEXT_TOO_LONG;
+            throw CommandException.ARGUMENT_TOO_LONG;
         }
         for (int i = 0; i < text.length(); i++) {
             if (text.at(i) < '!' || text.at(i) > '~') {

@@ -67,7 +67,7 @@ final class ClientOutput {
             return false;
         }
         checkLimit();
-        sessions.budget().buffersGrew(session, session.reply().capacity());
+        sessions.budget().onBuffersGrown(session, session.reply().capacity());
         if (!channel.isOpen()) {
             session.reply().release();
         }
@@ -118,16 +118,16 @@ final class ClientOutput {
         int capacity = bytes.capacity();
         boolean mayFillSocket = bytes.readableBytes() > UNCOUNTED_REPLY_BYTES_MAX;
         countSent(bytes);
-        replies.send(bytes, gate.condition(session));
+        replies.send(bytes, gate.sendConditionFor(session));
         checkLimit();
         if (mayFillSocket || bytes() > 0) {
-            sessions.budget().buffersGrew(session, capacity);
+            sessions.budget().onBuffersGrown(session, capacity);
         }
     }
 
     private void countSent(ByteBuf bytes) {
         bytesSent += bytes.readableBytes();
-        sessions.sent(bytes.readableBytes());
+        sessions.countBytesSent(bytes.readableBytes());
     }
 
     /// Drops a reply to a replica and closes the connection, as Redis does. The replica would mistake the reply for a
@@ -166,7 +166,7 @@ final class ClientOutput {
                 limits.outputLimit(session.subscriptions().isSubscriber()).hardBytes();
         long unreadBytes = bytes() + bytes;
         boolean isOverLimit = hardBytes > 0 && unreadBytes > hardBytes;
-        if (!isOverLimit && sessions.budget().takesReply(session, bytes)) {
+        if (!isOverLimit && sessions.budget().tryMakeRoomForReply(session, bytes)) {
             return true;
         }
         if (channel.isOpen() && !hasRefusedReply) { // the command may continue, and check again

@@ -44,7 +44,7 @@ public final class ClientsSection implements InfoSection {
             replicas += session.isReplica() ? 1 : 0;
             subscribers += session.subscriptions().isSubscriber() ? 1 : 0;
             var transaction = session.transaction();
-            watching += transaction == null || transaction.watched() == 0 ? 0 : 1;
+            watching += transaction == null || transaction.watchedKeyCount() == 0 ? 0 : 1;
         }
         to.line("connected_clients", sessions.count() - replicas)
                 .line("cluster_connections", 0)
@@ -62,7 +62,7 @@ public final class ClientsSection implements InfoSection {
                 .line("pubsub_clients", subscribers)
                 .line("watching_clients", watching)
                 .line("clients_in_timeout_table", waits == null ? 0 : waits.waitCountWithTimeout())
-                .line("total_watched_keys", watches == null ? 0 : watches.keys())
+                .line("total_watched_keys", watches == null ? 0 : watches.watchedKeyCount())
                 .line("total_blocking_keys", waits == null ? 0 : waits.keyCount())
                 .line("total_blocking_keys_on_nokey", waits == null ? 0 : waits.keyCountFailingOnDeletion());
     }

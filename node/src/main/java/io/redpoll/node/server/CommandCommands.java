@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 
 /// The COMMAND commands, from which clients and tools learn the arity, keys and documentation of commands.
 public final class CommandCommands implements Family {
-    /// The cost of describing a command with many subcommands, in steps of [Call#expect(long)].
+    /// The cost of describing a command with many subcommands, in steps of [Call#expectWork(long)].
     private static final int STEPS_TO_DESCRIBE = 150;
 
     private final Supplier<CommandTable> table;
@@ -49,7 +49,7 @@ public final class CommandCommands implements Family {
             .since("2.8.13", "O(N) where N is the number of commands")
             .tips("nondeterministic_output_order")
             .arity(-1)
-            .also(CONNECTION)
+            .extraCategories(CONNECTION)
             .by(this::command);
 
     /// Replies with an array with the description of each command.
@@ -58,8 +58,8 @@ public final class CommandCommands implements Family {
     }
 
     private void writeAll(Call call) {
-        var commands = table.get().commands();
-        call.expect((long) STEPS_TO_DESCRIBE * commands.size());
+        var commands = table.get().topLevelCommands();
+        call.expectWork((long) STEPS_TO_DESCRIBE * commands.size());
         call.reply().array(commands.size());
         commands.forEach(each -> CommandInfo.write(each, call.reply()));
     }
@@ -68,7 +68,7 @@ public final class CommandCommands implements Family {
             .does("Describes commands: arity, flags, keys, ACL categories.")
             .since("2.8.13", "O(N) where N is the number of commands asked for")
             .tips("nondeterministic_output_order")
-            .also(CONNECTION)
+            .extraCategories(CONNECTION)
             .by(this::commandInfo);
 
     /// Replies with an array with a description, or nil, for each name; without names, for each command.
@@ -77,7 +77,7 @@ public final class CommandCommands implements Family {
             writeAll(call);
             return;
         }
-        call.expect((long) STEPS_TO_DESCRIBE * (call.count() - 2));
+        call.expectWork((long) STEPS_TO_DESCRIBE * (call.count() - 2));
         call.reply().array(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
             var found = table.get().find(call.at(i).toString());
@@ -92,26 +92,26 @@ public final class CommandCommands implements Family {
     final Command commandCount = runs("command|count", LOADING, STALE)
             .does("Counts the commands.")
             .since("2.8.13", "O(1)")
-            .also(CONNECTION)
+            .extraCategories(CONNECTION)
             .by(this::commandCount);
 
     /// Replies with the number of commands, subcommands not counted.
     void commandCount(Call call) {
-        call.reply().integer(table.get().commands().size());
+        call.reply().integer(table.get().topLevelCommands().size());
     }
 
     final Command commandDocs = runs("command|docs [command-name ...]", LOADING, STALE)
             .does("Returns documentation of commands: summary, version, complexity and arguments.")
             .since("7.0.0", "O(N) where N is the number of commands asked for")
             .tips("nondeterministic_output_order")
-            .also(CONNECTION)
+            .extraCategories(CONNECTION)
             .by(this::commandDocs);
 
     /// Replies with a map from command name to documentation. Unknown names are skipped. If no names are given, the map
     /// has all commands.
     void commandDocs(Call call) {
-        List<Command> asked = table.get().commands();
-        call.expect((long) STEPS_TO_DESCRIBE * (call.count() > 2 ? call.count() - 2 : asked.size()));
+        List<Command> asked = table.get().topLevelCommands();
+        call.expectWork((long) STEPS_TO_DESCRIBE * (call.count() > 2 ? call.count() - 2 : asked.size()));
         if (call.count() > 2) {
             asked = new ArrayList<>();
             for (int i = 2; i < call.count(); i++) {
@@ -130,13 +130,13 @@ public final class CommandCommands implements Family {
             .does("Lists the names of commands.")
             .since("7.0.0", "O(N) where N is the number of commands")
             .tips("nondeterministic_output_order")
-            .also(CONNECTION)
+            .extraCategories(CONNECTION)
             .by(this::commandList);
 
     /// Replies with an array of full names, subcommands included.
     void commandList(Call call) {
         Predicate<Command> filter = call.count() == 2 ? each -> true : filter(call);
-        var names = table.get().all().stream()
+        var names = table.get().allCommands().stream()
                 .filter(each -> table.get().find(each.name) != null) // not those that rename-command has disabled
                 .filter(filter)
                 .map(each -> each.name)
@@ -156,7 +156,7 @@ public final class CommandCommands implements Family {
         if (call.at(3).is("ACLCAT")) {
             var wanted = Ascii.toLowerCase(value.toString());
             return each -> each.categories().stream()
-                    .anyMatch(category -> category.word().equals(wanted));
+                    .anyMatch(category -> category.protocolName().equals(wanted));
         }
         if (call.at(3).is("PATTERN")) {
             var pattern = new NamePattern(call, value, true);
@@ -168,7 +168,7 @@ public final class CommandCommands implements Family {
     final Command commandGetkeys = runs("command|getkeys command [arg ...]", LOADING, STALE)
             .does("Extracts the keys from a full command.")
             .since("2.8.13", "O(N) where N is the number of arguments")
-            .also(CONNECTION)
+            .extraCategories(CONNECTION)
             .by(this::commandGetkeys);
 
     /// Replies with an array of keys.
@@ -177,20 +177,20 @@ public final class CommandCommands implements Family {
         var keys = keys(inner);
         call.reply().array(keys.count());
         for (int i = 0; i < keys.count(); i++) {
-            call.reply().bulk(inner.at(keys.at(i)));
+            call.reply().bulk(inner.at(keys.positionOf(i)));
         }
     }
 
     /// The command whose keys are wanted. Its arguments may be passwords, so MONITOR and the logs do not show them.
     private static Arguments innerCommand(Call call) {
-        call.secretFrom(3);
+        call.markSecretFrom(3);
         return call.from(2);
     }
 
     final Command commandGetkeysandflags = runs("command|getkeysandflags command [arg ...]", LOADING, STALE)
             .does("Extracts the keys from a full command, with the kind of access.")
             .since("7.0.0", "O(N) where N is the number of arguments")
-            .also(CONNECTION)
+            .extraCategories(CONNECTION)
             .by(this::commandGetkeysandflags);
 
     /// Replies with an array with a pair for each key: the key and its access flags.
@@ -200,9 +200,9 @@ public final class CommandCommands implements Family {
         var reply = call.reply();
         reply.array(keys.count());
         for (int i = 0; i < keys.count(); i++) {
-            var words = keys.access(i).words();
+            var words = keys.accessOf(i).flagNames();
             reply.array(2);
-            reply.bulk(inner.at(keys.at(i)));
+            reply.bulk(inner.at(keys.positionOf(i)));
             reply.set(words.size());
             words.forEach(reply::simple);
         }
@@ -219,7 +219,7 @@ public final class CommandCommands implements Family {
         if (!asked.hasKeys()) {
             throw NO_KEY_ARGUMENTS;
         }
-        if (!asked.accepts(inner.count())) {
+        if (!asked.acceptsArgumentCount(inner.count())) {
             throw INVALID_COMMAND_ARITY;
         }
         var keys = new KeyPositions();
@@ -230,8 +230,8 @@ public final class CommandCommands implements Family {
     }
 
     final Command commandHelp = runs("command|help", LOADING, STALE)
-            .does(CommandHelp.SENTENCE)
+            .does(CommandHelp.SUMMARY)
             .since("5.0.0", "O(1)")
-            .also(CONNECTION)
+            .extraCategories(CONNECTION)
             .by(CommandHelp::run);
 }

@@ -8,8 +8,8 @@ import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.NO_AUTH;
 import static io.redpoll.node.command.Flag.STALE;
 import static io.redpoll.node.error.CommandException.NO_PASSWORD_SET;
-import static io.redpoll.node.error.CommandException.NO_PROTOCOL;
 import static io.redpoll.node.error.CommandException.SYNTAX;
+import static io.redpoll.node.error.CommandException.UNSUPPORTED_PROTOCOL;
 import static io.redpoll.node.error.CommandException.WRONG_PASSWORD;
 
 import io.redpoll.node.command.Call;
@@ -100,7 +100,7 @@ public final class ConnectionCommands implements Family {
 
     /// Replies with RESET, in RESP2.
     void reset(Call call) {
-        call.control().discard(call.session());
+        call.control().discardTransaction(call.session());
         onReset.accept(call.session());
         call.session().reset(users.defaultUser());
         call.reply().simple("RESET");
@@ -116,8 +116,8 @@ public final class ConnectionCommands implements Family {
         if (call.count() > 3) {
             throw SYNTAX;
         }
-        call.secret(1);
-        call.secret(2);
+        call.markSecret(1);
+        call.markSecret(2);
         if (call.count() == 2 && users.defaultUser().needsNoPassword()) {
             throw NO_PASSWORD_SET;
         }
@@ -151,13 +151,13 @@ public final class ConnectionCommands implements Family {
         int userAt = 0;
         var options = call.optionsFrom(2);
         while (options.next()) {
-            if (options.is("AUTH") && options.has(2)) {
+            if (options.is("AUTH") && options.hasMore(2)) {
                 userAt = options.index() + 1;
-                call.secret(userAt);
-                call.secret(userAt + 1);
+                call.markSecret(userAt);
+                call.markSecret(userAt + 1);
                 options.value();
                 options.value();
-            } else if (options.is("SETNAME") && options.has(1)) {
+            } else if (options.is("SETNAME") && options.hasMore(1)) {
                 name = ClientNames.requireValid(options.value());
             } else {
                 throw CommandException.error("Syntax error in HELLO option '" + options.current() + "'");
@@ -181,7 +181,7 @@ public final class ConnectionCommands implements Family {
             throw CommandException.error("Protocol version is not an integer or out of range");
         }
         if (version.toLong() < 2 || version.toLong() > 3) {
-            throw NO_PROTOCOL;
+            throw UNSUPPORTED_PROTOCOL;
         }
         return (int) version.toLong();
     }

@@ -24,7 +24,7 @@ public final class Info {
 
     /// Replies with the text of the sections that a call of INFO names.
     public void reply(Call call) {
-        call.requireShort(1);
+        call.requireArgumentsFitHeap(1);
         var names = new HashSet<String>();
         for (int i = 1; i < call.count(); i++) {
             names.add(call.at(i).toString());

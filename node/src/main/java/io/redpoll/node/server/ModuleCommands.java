@@ -1,6 +1,6 @@
 package io.redpoll.node.server;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -22,8 +22,10 @@ public final class ModuleCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command module =
-            holds("module").does("Commands for modules.").since("4.0.0", "O(1)").only();
+    final Command module = holdsSubcommands("module")
+            .does("Commands for modules.")
+            .since("4.0.0", "O(1)")
+            .asContainer();
 
     final Command moduleList = runs("module|list", ADMIN, NOSCRIPT)
             .does("Lists the modules that are loaded.")

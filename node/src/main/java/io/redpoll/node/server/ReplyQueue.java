@@ -139,7 +139,7 @@ final class ReplyQueue implements ReplyGate.Waiter {
         var held = waiting.peek();
         if (held != null && held.condition() != null && !isSendingPiece && awaited == null) {
             awaited = held.condition();
-            held.condition().whenMet(this);
+            held.condition().notifyWhenMet(this);
         }
     }
 

@@ -86,7 +86,7 @@ public final class RespServer implements AutoCloseable {
             keepAlive(channel);
             handshakes.accept(channel);
         };
-        var sockets = new AcceptedSockets(sessions::reject);
+        var sockets = new AcceptedSockets(sessions::countRejection);
         this.listeners = new Listeners(acceptor, loops, sockets, "port", plain);
         this.tlsListeners = new Listeners(acceptor, loops, sockets, "tls-port", encrypted);
         this.externalListeners = new Listeners(acceptor, loops, sockets, "cluster-external-port", external(plain));

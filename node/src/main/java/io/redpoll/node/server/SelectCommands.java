@@ -44,7 +44,7 @@ public final class SelectCommands implements Family {
             throw DB_INDEX_OUT_OF_RANGE;
         }
         call.useDatabase(index);
-        call.session().db(index);
+        call.session().selectDb(index);
         call.reply().ok();
     }
 }

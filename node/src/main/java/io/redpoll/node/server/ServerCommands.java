@@ -48,7 +48,7 @@ public final class ServerCommands implements Family {
             .does("Returns information and statistics about the server.")
             .since("1.0.0", "O(1)")
             .tips("nondeterministic_output", "request_policy:all_shards", "response_policy:special")
-            .also(Category.DANGEROUS)
+            .extraCategories(Category.DANGEROUS)
             .by(this::info);
 
     /// Replies with text, a line `name:value` for each fact.
@@ -74,7 +74,7 @@ public final class ServerCommands implements Family {
             .does("Returns the number of keys in the database.")
             .since("1.0.0", "O(1)")
             .tips("request_policy:all_shards", "response_policy:agg_sum")
-            .also(Category.KEYSPACE)
+            .extraCategories(Category.KEYSPACE)
             .by(this::dbsize);
 
     /// Replies with the count; expired keys that are not yet removed count as well.
@@ -86,7 +86,7 @@ public final class ServerCommands implements Family {
             .does("Deletes all keys of the database.")
             .since("1.0.0", "O(1); memory is freed in the background")
             .tips("request_policy:all_shards", "response_policy:all_succeeded")
-            .also(Category.KEYSPACE, Category.DANGEROUS)
+            .extraCategories(Category.KEYSPACE, Category.DANGEROUS)
             .by(this::flushdb);
 
     /// Replies with OK. Both modes free memory in the background, after the reply.
@@ -100,7 +100,7 @@ public final class ServerCommands implements Family {
             .does("Deletes all keys of all databases.")
             .since("1.0.0", "O(1); memory is freed in the background")
             .tips("request_policy:all_shards", "response_policy:all_succeeded")
-            .also(Category.KEYSPACE, Category.DANGEROUS)
+            .extraCategories(Category.KEYSPACE, Category.DANGEROUS)
             .by(this::flushall);
 
     /// Like [#flushdb(Call)].
@@ -139,13 +139,13 @@ public final class ServerCommands implements Family {
         } else if (shutdown.abort()) {
             call.reply().ok();
         } else {
-            throw CommandException.NO_SHUTDOWN;
+            throw CommandException.NO_SHUTDOWN_IN_PROGRESS;
         }
     }
 
     private void beginShutdown(Call call, ShutdownOptions options) {
         var session = call.session();
-        session.await(() -> {});
+        session.beginWait(() -> {});
         shutdown.begin(
                 options.saving(),
                 options.now(),

@@ -80,7 +80,7 @@ public final class StatsSection implements InfoSection {
         commands.addSample(nowNs, counters.sumOverLoops(loop -> loop.commandsRun));
         input.addSample(nowNs, sessions.bytesReceived());
         output.addSample(nowNs, sessions.bytesSent());
-        reads.addSample(nowNs, sessions.reads());
+        reads.addSample(nowNs, sessions.socketReadCount());
     }
 
     @Override
@@ -94,7 +94,7 @@ public final class StatsSection implements InfoSection {
         var before = synchronizationsBefore;
         var synchronizations = new Synchronizations(
                 now.full() - before.full(), now.partial() - before.partial(), now.refused() - before.refused());
-        to.line("total_connections_received", sessions.received())
+        to.line("total_connections_received", sessions.acceptedCount())
                 .line("total_commands_processed", counters.sumOverLoops(loop -> loop.commandsRun))
                 .line("instantaneous_ops_per_sec", commands.perSecond())
                 .line("total_net_input_bytes", sessions.bytesReceived())
@@ -105,7 +105,7 @@ public final class StatsSection implements InfoSection {
                 .line("instantaneous_output_kbps", output.perSecond() / 1024.0, 2)
                 .line("instantaneous_input_repl_kbps", 0, 2)
                 .line("instantaneous_output_repl_kbps", 0, 2)
-                .line("rejected_connections", sessions.rejected())
+                .line("rejected_connections", sessions.rejectedCount())
                 .line("sync_full", synchronizations.full())
                 .line("sync_partial_ok", synchronizations.partial())
                 .line("sync_partial_err", synchronizations.refused())
@@ -115,7 +115,7 @@ public final class StatsSection implements InfoSection {
                 .line("expired_time_cap_reached_count", 0)
                 .line("expire_cycle_cpu_milliseconds", counters.expiringNs.sum() / 1_000_000)
                 .line("evicted_keys", counters.evictedKeys.sum())
-                .line("evicted_clients", sessions.budget().evictions())
+                .line("evicted_clients", sessions.budget().evictionCount())
                 .line("evicted_scripts", counters.evictedScripts.sum())
                 .line("client_query_buffer_limit_disconnections", sessions.queryLimitDisconnections())
                 .line("client_output_buffer_limit_disconnections", sessions.outputLimitDisconnections())
@@ -139,7 +139,7 @@ public final class StatsSection implements InfoSection {
                 .line("total_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.totalNs()))
                 .line("current_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.roundNs()));
         long commandUs = counters.sumOverLoops(loop -> loop.commandCounters.totalUs());
-        to.line("eventloop_cycles", sessions.reads())
+        to.line("eventloop_cycles", sessions.socketReadCount())
                 .line("eventloop_duration_sum", commandUs)
                 .line("eventloop_duration_cmd_sum", commandUs)
                 .line("instantaneous_eventloop_cycles_per_sec", reads.perSecond())
@@ -150,7 +150,7 @@ public final class StatsSection implements InfoSection {
                 .line("unexpected_error_replies", 0)
                 .line("total_error_replies", counters.totalErrorCount())
                 .line("dump_payload_sanitizations", 0)
-                .line("total_reads_processed", sessions.reads())
+                .line("total_reads_processed", sessions.socketReadCount())
                 .line("total_writes_processed", sessions.writes())
                 .line("io_threaded_reads_processed", 0)
                 .line("io_threaded_writes_processed", 0)

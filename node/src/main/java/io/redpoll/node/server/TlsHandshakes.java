@@ -127,7 +127,7 @@ final class TlsHandshakes {
         var limit = new HandshakeLimit(RECEIVED_BYTES_MAX, receivedBytes -> {
             boolean fits = tryGrowTo(channel, heapBytes(isNative, receivedBytes));
             if (!fits) {
-                sessions.reject();
+                sessions.countRejection();
             }
             return fits;
         });
@@ -265,7 +265,7 @@ final class TlsHandshakes {
 
     /// Closes a connection without a reply, as Redis does, because no error can be sent before the handshake.
     private void reject(Channel channel) {
-        sessions.reject();
+        sessions.countRejection();
         channel.close();
     }
 

@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
 /// most is refused, or its connection is closed if another client needs the memory. Safe for any thread.
 ///
 /// There are two kinds of memory. The heap is small, and the process ends when it is full, so each place that keeps
-/// something there for a client (a subscription, a watched key, a key waited for) counts it with [Session#hold(long)],
-/// and each [Mailbox] counts its messages. Buffers (requests, queues of MULTI, replies) are counted by Netty in one
-/// sum. The share of each client is computed only if that sum is too large. Commands that keep nothing and have short
-/// replies cost nothing.
+/// something there for a client (a subscription, a watched key, a key waited for) counts it with
+/// [Session#chargeHeap(long)], and each [Mailbox] counts its messages. Buffers (requests, queues of MULTI, replies)
+/// are counted by Netty in one sum. The share of each client is computed only if that sum is too large. Commands that
+/// keep nothing and have short replies cost nothing.
 public final class ClientBudget {
     private static final Logger LOG = Logger.getLogger(ClientBudget.class.getName());
 
@@ -56,28 +56,28 @@ public final class ClientBudget {
     /// The kernel's objects for this many connections fit into the margin above the ceiling.
     private static final int EXHAUSTED_CONNECTIONS_MAX = 1_000;
 
-    /// Such a reply is checked only if it stays in the buffers: see [#buffersGrew(Session, long)].
+    /// Such a reply is checked only if it stays in the buffers: see [#onBuffersGrown(Session, long)].
     private static final int SHORT_REPLY_BYTES_MAX = 16 << 10;
 
     /// So far above the ceiling, there is no time to wait until other event loops have closed their clients.
-    static final int EMERGENCY_BYTES = 4 << 20;
+    static final int EMERGENCY_EXCESS_BYTES = 4 << 20;
 
     /// The margin above the ceiling has room for the partly used pages of this many clients' buffers.
-    private static final int HOLDERS_IN_MARGIN_MAX = 128;
+    private static final int CLIENTS_IN_MARGIN_MAX = 128;
 
     /// Memory that a replica may use without being counted, in addition to its output, which has its own
     /// limits. It is enough for one read, and that of all replicas fits into the margin of the ceiling.
-    private static final int REPLICA_BYTES_MAX = 96 << 10;
+    private static final int UNCOUNTED_REPLICA_BYTES_MAX = 96 << 10;
 
     /// More than replication puts into a connection. Further output is replies from before PSYNC.
-    private static final int STREAM_BYTES_MAX = 2 << 20;
+    private static final int REPLICATION_OUTPUT_BYTES_MAX = 2 << 20;
 
     /// The memory of the machine or the container.
     private static final long MACHINE_BYTES =
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
 
     private static final long BUFFER_BYTES_MIN = 256L << 20;
-    private static final ProcessMemoryLimit LIMIT = ProcessMemoryLimit.ofProcess();
+    private static final ProcessMemoryLimit PROCESS_MEMORY_LIMIT = ProcessMemoryLimit.ofProcess();
 
     /// The limits for the memory of all clients together; read at each use.
     public interface Limits {
@@ -106,8 +106,8 @@ public final class ClientBudget {
         ///
         /// @param dataBytes `maxmemory`; 0 if it is not limited
         static long buffersMaxGivenData(long dataBytes) {
-            if (LIMIT.bytes() > 0) {
-                return LIMIT.bufferBytes();
+            if (PROCESS_MEMORY_LIMIT.bytes() > 0) {
+                return PROCESS_MEMORY_LIMIT.bufferBytes();
             }
             long machineShare = Math.max(BUFFER_BYTES_MIN, (MACHINE_BYTES - dataBytes) / 2);
             long ceiling = MemoryCeiling.PROCESS.bytes();
@@ -124,19 +124,19 @@ public final class ClientBudget {
     /// The connected clients by id. The budget removes those that it closes.
     private final Map<Long, Session> sessions;
 
-    private final LongAdder evictions = new LongAdder();
+    private final LongAdder evictionCount = new LongAdder();
 
     /// Clients whose connections are being closed to make room. Their memory has not been freed yet.
-    /// Each has the heap that it [held][Session#heldBytes()] at that time.
-    private final Map<Session, Long> closing = new HashMap<>();
+    /// Each has the heap that it [held][Session#chargedHeapBytes()] at that time.
+    private final Map<Session, Long> heldBytesByClosingSession = new HashMap<>();
 
     /// The sum of these values, which each message needs while the heap is short.
     private long closingHeldBytes;
 
     /// Connections, what they hold, and the messages in their mailboxes.
-    private final HeapAccount heap = HeapBudget.CLIENTS.openAccount();
+    private final HeapAccount heapAccount = HeapBudget.CLIENTS.openAccount();
 
-    private final AtomicLong uncheckedBytes = new AtomicLong();
+    private final AtomicLong bufferGrowthSinceCheckBytes = new AtomicLong();
 
     ClientBudget(Limits limits, Map<Long, Session> sessions) {
         this.limits = limits;
@@ -155,11 +155,11 @@ public final class ClientBudget {
         var transaction = session.transaction();
         var waiting = session.waiting();
         return SESSION_BYTES
-                + session.heldBytes()
+                + session.chargedHeapBytes()
                 + connection.inputBytes()
                 + connection.inputBytesFree()
-                + (transaction == null ? 0 : transaction.capacity())
-                + (waiting == null ? 0 : waiting.bytes());
+                + (transaction == null ? 0 : transaction.queueCapacityBytes())
+                + (waiting == null ? 0 : waiting.retainedBytes());
     }
 
     /// The bytes of a client that count towards the limits. As in Redis, replicas do not count, unless they send more
@@ -168,9 +168,9 @@ public final class ClientBudget {
         if (!session.isReplica()) {
             return of(session);
         }
-        long bytes =
-                bytesWithoutOutput(session) + Math.max(0, session.connection().outputCapacity() - STREAM_BYTES_MAX);
-        return bytes > REPLICA_BYTES_MAX ? bytes : 0;
+        long bytes = bytesWithoutOutput(session)
+                + Math.max(0, session.connection().outputCapacity() - REPLICATION_OUTPUT_BYTES_MAX);
+        return bytes > UNCOUNTED_REPLICA_BYTES_MAX ? bytes : 0;
     }
 
     /// Adds heap memory to a session's count.
@@ -178,44 +178,44 @@ public final class ClientBudget {
     /// @param bytes negative for freed memory
     /// @return the session's new total of heap memory
     /// @throws CommandException if there is no room and no other client holds more; nothing is counted then
-    synchronized long hold(Session session, long bytes) {
+    synchronized long chargeSessionHeap(Session session, long bytes) {
         if (bytes > 0) {
             long max = limits.clientHeapMax();
-            long excess = heap.usedBytes() + bytes - max;
-            if (!makeRoom(session, bytes, excess, ClientBudget::heapBytes)
-                    || heap.usedBytes() + bytes > max + max / 4
-                    || !MeasuredHeap.allowsGrowth(heap.usedBytes() + bytes, bytes)) {
-                throw CommandException.CLIENT_HOLDS_TOO_MUCH;
+            long excess = heapAccount.usedBytes() + bytes - max;
+            if (!tryEvictLargerClients(session, bytes, excess, ClientBudget::heapBytes)
+                    || heapAccount.usedBytes() + bytes > max + max / 4
+                    || !MeasuredHeap.allowsGrowth(heapAccount.usedBytes() + bytes, bytes)) {
+                throw CommandException.CLIENT_HOLDS_TOO_MUCH_MEMORY;
             }
         }
-        heap.charge(bytes);
-        return session.heldBytes() + bytes;
+        heapAccount.charge(bytes);
+        return session.chargedHeapBytes() + bytes;
     }
 
     private static long heapBytes(Session session) {
-        return session.heldBytes() + session.queuedBytes();
+        return session.chargedHeapBytes() + session.mailboxBytes();
     }
 
     boolean isHeapHalfFull() {
-        return heap.usedBytes() > limits.clientHeapMax() / 2;
+        return heapAccount.usedBytes() > limits.clientHeapMax() / 2;
     }
 
     /// Whether the process and its heap really have room for another connection.
     public boolean hasRoomForConnection() {
         return (sessions.size() < EXHAUSTED_CONNECTIONS_MAX || !MemoryCeiling.PROCESS.isExhausted())
-                && MeasuredHeap.allowsGrowth(heap.usedBytes() + SESSION_BYTES, SESSION_BYTES);
+                && MeasuredHeap.allowsGrowth(heapAccount.usedBytes() + SESSION_BYTES, SESSION_BYTES);
     }
 
     /// Counts heap memory that cannot be refused: a connection, or messages in a [Mailbox]. Above the limit, the
     /// clients that hold most are closed, and lose their messages.
     ///
     /// @param bytes negative for freed memory
-    public void charge(long bytes) {
-        heap.charge(bytes);
+    public void chargeHeapOrEvict(long bytes) {
+        heapAccount.charge(bytes);
         if (bytes <= 0) {
             return;
         }
-        long usedBytes = heap.usedBytes();
+        long usedBytes = heapAccount.usedBytes();
         if (usedBytes > limits.clientHeapMax()) {
             makeRoomInHeap(limits.clientHeapMax());
         } else if (!MeasuredHeap.allowsGrowth(usedBytes, bytes)) {
@@ -224,8 +224,8 @@ public final class ClientBudget {
     }
 
     private synchronized void makeRoomInHeap(long bytesMax) {
-        while (heap.usedBytes() > bytesMax + closingHeldBytes) {
-            var largest = largest(ClientBudget::heapBytes);
+        while (heapAccount.usedBytes() > bytesMax + closingHeldBytes) {
+            var largest = largestHolder(ClientBudget::heapBytes);
             if (largest == null) {
                 return;
             }
@@ -234,45 +234,48 @@ public final class ClientBudget {
     }
 
     /// The client has disconnected.
-    synchronized void forget(Session session) {
-        heap.release(session.heldBytes());
-        closingHeldBytes -= Objects.requireNonNullElse(closing.remove(session), 0L);
+    synchronized void releaseSession(Session session) {
+        heapAccount.release(session.chargedHeapBytes());
+        closingHeldBytes -= Objects.requireNonNullElse(heldBytesByClosingSession.remove(session), 0L);
     }
 
     /// Whether a client's reply may grow to the given size. May close other clients to make room. Safe for any thread.
     ///
     /// @param bytes the new size of the reply
-    public boolean takesReply(Session session, long bytes) {
+    public boolean tryMakeRoomForReply(Session session, long bytes) {
         long buffers = bufferBytes() + bytes;
 
-        long configured = session.options().isNoEvict() ? 0 : limits.clientMemoryMax();
-        boolean isConfigured = configured > 0 && buffers > configured;
-        if ((bytes <= SHORT_REPLY_BYTES_MAX || hasRoom(bytes)) && !isConfigured) {
+        long maxmemoryClients = session.options().isNoEvict() ? 0 : limits.clientMemoryMax();
+        boolean exceedsMaxmemoryClients = maxmemoryClients > 0 && buffers > maxmemoryClients;
+        if ((bytes <= SHORT_REPLY_BYTES_MAX || hasRoomForBuffers(bytes)) && !exceedsMaxmemoryClients) {
             return true;
         }
         synchronized (this) {
             // Snapshots and replicas use buffers, too. No client is closed because of that memory.
             long clientBytes = Math.min(buffers - bytes, totalCountedBytes());
-            return (bytes <= SHORT_REPLY_BYTES_MAX || MemoryCeiling.PROCESS.hasRoom(bytes - EMERGENCY_BYTES))
-                    && makeRoom(
-                            session, bytes, clientBytes + bytes - buffersMax(clientBytes), ClientBudget::countedBytes)
-                    && (!isConfigured
-                            || makeRoom(
+            return (bytes <= SHORT_REPLY_BYTES_MAX || MemoryCeiling.PROCESS.hasRoom(bytes - EMERGENCY_EXCESS_BYTES))
+                    && tryEvictLargerClients(
+                            session,
+                            bytes,
+                            clientBytes + bytes - effectiveBufferBytesMax(clientBytes),
+                            ClientBudget::countedBytes)
+                    && (!exceedsMaxmemoryClients
+                            || tryEvictLargerClients(
                                     session,
                                     bytes,
-                                    totalCountedBytes() + bytes - configured,
+                                    totalCountedBytes() + bytes - maxmemoryClients,
                                     ClientBudget::evictableBytes));
         }
     }
 
     /// Whether a command may allocate this much off-heap memory, on top of what is in use, within the buffer limit.
-    boolean hasRoom(long bytes) {
+    boolean hasRoomForBuffers(long bytes) {
         return bufferBytes() + bytes <= limits.clientBuffersMax() && bytes <= MemoryCeiling.PROCESS.unreservedBytes();
     }
 
     /// The limit for the clients' buffers, which is lower if the process is short of memory. Connections that hold
     /// nothing are not closed for that.
-    private long buffersMax(long usedBytes) {
+    private long effectiveBufferBytesMax(long usedBytes) {
         var ceiling = MemoryCeiling.PROCESS;
         long max = limits.clientBuffersMax();
         long min = Math.min(max, max / 8 + (long) SESSION_BYTES * sessions.size());
@@ -280,12 +283,12 @@ public final class ClientBudget {
     }
 
     /// Notes that a connection keeps more bytes of requests or replies. May close any client, also this one.
-    public void buffersGrew(Session session, long bytes) {
-        if (uncheckedBytes.addAndGet(BUFFER_HEAP_BYTES + bytes) > UNCHECKED_BYTES_MAX) {
-            uncheckedBytes.set(0);
+    public void onBuffersGrown(Session session, long bytes) {
+        if (bufferGrowthSinceCheckBytes.addAndGet(BUFFER_HEAP_BYTES + bytes) > UNCHECKED_BYTES_MAX) {
+            bufferGrowthSinceCheckBytes.set(0);
             enforceBufferLimit();
         }
-        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES) && countedBytes(session) > 8 * SESSION_BYTES) {
+        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_EXCESS_BYTES) && countedBytes(session) > 8 * SESSION_BYTES) {
             close(session);
         }
     }
@@ -304,21 +307,25 @@ public final class ClientBudget {
         return session.options().isNoEvict() ? 0 : countedBytes(session);
     }
 
-    /// Closes the clients that use the most memory, until `excess` bytes will be free.
+    /// Closes the clients that use the most memory, until `excessBytes` bytes will be free.
     ///
-    /// @param wanted the additional bytes that the session asks for
+    /// @param wantedBytes the additional bytes that the session asks for
     /// @return false if the session itself would use the most memory
-    private boolean makeRoom(Session session, long wanted, long excess, ToLongFunction<Session> held) {
-        if (excess <= 0) {
+    private boolean tryEvictLargerClients(
+            Session session, long wantedBytes, long excessBytes, ToLongFunction<Session> bytesOfSession) {
+        if (excessBytes <= 0) {
             return true;
         }
-        if (closing.containsKey(session)) {
+        if (heldBytesByClosingSession.containsKey(session)) {
             return false;
         }
-        long missing = excess - closing.keySet().stream().mapToLong(held).sum();
+        long missing = excessBytes
+                - heldBytesByClosingSession.keySet().stream()
+                        .mapToLong(bytesOfSession)
+                        .sum();
         while (missing > 0) {
-            var largest = largest(held);
-            if (largest == null || largest.bytes() <= held.applyAsLong(session) + wanted) {
+            var largest = largestHolder(bytesOfSession);
+            if (largest == null || largest.bytes() <= bytesOfSession.applyAsLong(session) + wantedBytes) {
                 return false;
             }
             close(largest);
@@ -327,14 +334,14 @@ public final class ClientBudget {
         return true;
     }
 
-    private Stream<Holder> holders(ToLongFunction<Session> held) {
-        return sessions.values().stream().map(session -> new Holder(session, held.applyAsLong(session)));
+    private Stream<Holder> holders(ToLongFunction<Session> bytesOfSession) {
+        return sessions.values().stream().map(session -> new Holder(session, bytesOfSession.applyAsLong(session)));
     }
 
-    private @Nullable Holder largest(ToLongFunction<Session> held) {
+    private @Nullable Holder largestHolder(ToLongFunction<Session> bytesOfSession) {
         Holder largest = null;
         for (var session : sessions.values()) {
-            long bytes = held.applyAsLong(session);
+            long bytes = bytesOfSession.applyAsLong(session);
             if (bytes > 0 && (largest == null || bytes > largest.bytes())) {
                 largest = new Holder(session, bytes);
             }
@@ -343,20 +350,20 @@ public final class ClientBudget {
     }
 
     /// Closes the clients that hold most, until the total is below the limit. Called periodically.
-    public void enforce() {
+    public void enforceLimits() {
         long configured = limits.clientMemoryMax();
         if (configured > 0) {
-            closeLargest(configured, false);
+            evictLargestClients(configured, false);
         }
         enforceBufferLimit();
     }
 
     private void enforceBufferLimit() {
-        if (!hasRoom(0) || MemoryCeiling.PROCESS.isNearCeiling()) {
-            closeLargest(buffersMax(totalCountedBytes()), true);
+        if (!hasRoomForBuffers(0) || MemoryCeiling.PROCESS.isNearCeiling()) {
+            evictLargestClients(effectiveBufferBytesMax(totalCountedBytes()), true);
         }
-        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES)) {
-            closeIfBuffersKeepTooMuch();
+        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_EXCESS_BYTES)) {
+            closeIfBuffersPinTooMuch();
         }
         SocketEviction.evictIfNeeded();
         if (sessions.size() > CONNECTIONS_IN_RESERVE_MAX) {
@@ -377,22 +384,22 @@ public final class ClientBudget {
 
     /// One small buffer keeps a whole page in memory, so the clients can cause far more than they
     /// hold. Which of them do is not known.
-    private synchronized void closeIfBuffersKeepTooMuch() {
+    private synchronized void closeIfBuffersPinTooMuch() {
         var holders = holders(ClientBudget::countedBytes)
                 .filter(holder ->
-                        holder.bytes() > SESSION_BYTES + holder.session().heldBytes())
+                        holder.bytes() > SESSION_BYTES + holder.session().chargedHeapBytes())
                 .toList();
         boolean isExhausted = MemoryCeiling.PROCESS.isExhausted();
         // The data may have taken three quarters of the memory for buffers.
         long bytesMax = limits.clientBuffersMax() / (isExhausted ? 4 : 1);
-        if (bufferBytes() > bytesMax || (isExhausted && holders.size() > HOLDERS_IN_MARGIN_MAX)) {
+        if (bufferBytes() > bytesMax || (isExhausted && holders.size() > CLIENTS_IN_MARGIN_MAX)) {
             holders.forEach(this::close);
         }
     }
 
     /// Closes the clients that use the most memory, until the total is within `bytesMax`. As in Redis, replicas
     /// normally do not count.
-    private synchronized void closeLargest(long bytesMax, boolean includesNoEvict) {
+    private synchronized void evictLargestClients(long bytesMax, boolean includesNoEvict) {
         long total = 0;
         var candidates = new ArrayList<Holder>();
         for (var session : sessions.values()) {
@@ -415,12 +422,12 @@ public final class ClientBudget {
         }
     }
 
-    /// Closes a client for whose messages [#takesReply(Session, long)] has found no room.
+    /// Closes a client for whose messages [#tryMakeRoomForReply(Session, long)] has found no room.
     synchronized void close(Session session) {
         if (sessions.get(session.id()) == session) {
             close(new Holder(session, of(session)));
         }
-        session.mailbox().discard();
+        session.mailbox().discardMessages();
     }
 
     private void close(Holder holder) {
@@ -429,8 +436,8 @@ public final class ClientBudget {
                 Level.WARNING,
                 "Closing {0}: clients use too much memory (maxmemory-clients), and this one uses the most: {1} bytes",
                 new Object[] {session.connection(), Long.toString(holder.bytes())});
-        long heldBytes = session.heldBytes();
-        if (closing.putIfAbsent(session, heldBytes) == null) {
+        long heldBytes = session.chargedHeapBytes();
+        if (heldBytesByClosingSession.putIfAbsent(session, heldBytes) == null) {
             closingHeldBytes += heldBytes;
         }
         countEviction();
@@ -440,10 +447,10 @@ public final class ClientBudget {
 
     /// Counts a client that was closed because all clients together used too much memory.
     public void countEviction() {
-        evictions.increment();
+        evictionCount.increment();
     }
 
-    public long evictions() {
-        return evictions.sum();
+    public long evictionCount() {
+        return evictionCount.sum();
     }
 }

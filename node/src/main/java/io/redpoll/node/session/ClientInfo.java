@@ -63,7 +63,7 @@ public final class ClientInfo {
         return name;
     }
 
-    void name(byte[] newName) {
+    void setName(byte[] newName) {
         name = newName;
     }
 
@@ -71,7 +71,7 @@ public final class ClientInfo {
         return libraryName;
     }
 
-    void libraryName(byte[] newName) {
+    void setLibraryName(byte[] newName) {
         libraryName = newName;
     }
 
@@ -79,7 +79,7 @@ public final class ClientInfo {
         return libraryVersion;
     }
 
-    void libraryVersion(byte[] version) {
+    void setLibraryVersion(byte[] version) {
         libraryVersion = version;
     }
 

@@ -17,11 +17,11 @@ public final class ClientOptions {
     private boolean readonly;
     private boolean asking;
     private long askedAtNs;
-    private boolean hasAwaitedMap;
+    private boolean hasAwaitedClusterMap;
     private boolean noEvict;
     private boolean noTouch;
     private boolean importSource;
-    private boolean isLimitedToStaleKeys;
+    private boolean isLimitedToMovedSlots;
     private boolean followsRedirects;
     private ReplyMode replyMode = ReplyMode.ON;
 
@@ -32,8 +32,8 @@ public final class ClientOptions {
         return readonly;
     }
 
-    public void readonly(boolean is) {
-        readonly = is;
+    public void setReadonly(boolean enabled) {
+        readonly = enabled;
     }
 
     /// Whether the previous command was ASKING.
@@ -41,19 +41,19 @@ public final class ClientOptions {
         return asking;
     }
 
-    public void asking(boolean is) {
-        asking = is;
-        askedAtNs = is ? System.nanoTime() : 0;
-        hasAwaitedMap = false;
+    public void setAsking(boolean enabled) {
+        asking = enabled;
+        askedAtNs = enabled ? System.nanoTime() : 0;
+        hasAwaitedClusterMap = false;
     }
 
     /// Whether a command has waited for a newer cluster map since ASKING.
-    public boolean hasAwaitedMap() {
-        return hasAwaitedMap;
+    public boolean hasAwaitedClusterMap() {
+        return hasAwaitedClusterMap;
     }
 
-    public void noteAwaitedMap() {
-        hasAwaitedMap = true;
+    public void markClusterMapAwaited() {
+        hasAwaitedClusterMap = true;
     }
 
     /// When ASKING was received; only while [#isAsking()].
@@ -66,8 +66,8 @@ public final class ClientOptions {
         return noEvict;
     }
 
-    public void noEvict(boolean is) {
-        noEvict = is;
+    public void setNoEvict(boolean enabled) {
+        noEvict = enabled;
     }
 
     /// Whether its commands leave the access times of keys unchanged (CLIENT NO-TOUCH).
@@ -75,8 +75,8 @@ public final class ClientOptions {
         return noTouch;
     }
 
-    public void noTouch(boolean is) {
-        noTouch = is;
+    public void setNoTouch(boolean enabled) {
+        noTouch = enabled;
     }
 
     /// Whether the client imports data from a server that decides when keys expire (CLIENT IMPORT-SOURCE). Its commands
@@ -85,17 +85,17 @@ public final class ClientOptions {
         return importSource;
     }
 
-    public void importSource(boolean is) {
-        importSource = is;
+    public void setImportSource(boolean enabled) {
+        importSource = enabled;
     }
 
     /// Whether its commands may use only slots that have moved to another shard.
-    public boolean isLimitedToStaleKeys() {
-        return isLimitedToStaleKeys;
+    public boolean isLimitedToMovedSlots() {
+        return isLimitedToMovedSlots;
     }
 
-    public void limitToStaleKeys() {
-        isLimitedToStaleKeys = true;
+    public void limitToMovedSlots() {
+        isLimitedToMovedSlots = true;
     }
 
     /// Whether the client has declared with CLIENT CAPA that it understands redirects outside a cluster.
@@ -103,22 +103,22 @@ public final class ClientOptions {
         return followsRedirects;
     }
 
-    public void followsRedirects(boolean is) {
-        followsRedirects = is;
+    public void setFollowsRedirects(boolean enabled) {
+        followsRedirects = enabled;
     }
 
     public ReplyMode replyMode() {
         return replyMode;
     }
 
-    public void replyMode(ReplyMode mode) {
+    public void setReplyMode(ReplyMode mode) {
         replyMode = mode;
     }
 
     /// Copies the options that decide how a command runs.
     void copyFrom(ClientOptions client) {
         readonly = client.readonly;
-        asking(client.asking);
+        setAsking(client.asking);
         noTouch = client.noTouch;
         importSource = client.importSource;
     }

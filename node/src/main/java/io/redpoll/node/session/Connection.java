@@ -96,10 +96,10 @@ public interface Connection {
     /// Keeps the bytes of the current request, so that another thread can read them. Called only on the session's event
     /// loop.
     ///
-    /// @param from address of its first byte
-    /// @param to address after its last byte
+    /// @param startAddress address of its first byte
+    /// @param endAddress address after its last byte
     /// @return a buffer that the caller must release, or null if the request must be copied
-    default @Nullable ByteBuf retain(long from, long to) {
+    default @Nullable ByteBuf retain(long startAddress, long endAddress) {
         return null;
     }
 

@@ -13,9 +13,9 @@ public final class Delegation {
     private @Nullable Session offloadedFrom;
 
     /// The session whose limits apply to the replies; null if it is [#client()].
-    private @Nullable Session recipient;
+    private @Nullable Session replyRecipient;
 
-    private boolean remembersReads;
+    private boolean tracksReadKeys;
 
     Delegation(Session session) {
         this.session = session;
@@ -23,15 +23,15 @@ public final class Delegation {
 
     /// Marks the session as one that runs a client's command on another thread.
     ///
-    /// @param remembers whether the keys that the command reads count as cached by the client (CLIENT TRACKING)
-    public void offloadFrom(Session client, boolean remembers) {
+    /// @param tracksReads whether the keys that the command reads count as cached by the client (CLIENT TRACKING)
+    public void markOffloadedFrom(Session client, boolean tracksReads) {
         offloadedFrom = client;
-        remembersReads = remembers;
+        tracksReadKeys = tracksReads;
     }
 
     /// For a script or a retry: makes the replies to its commands count towards the limits of the calling client.
-    public void workFor(Session caller) {
-        recipient = caller.delegation().client();
+    public void chargeRepliesTo(Session caller) {
+        replyRecipient = caller.delegation().client();
     }
 
     /// The client's session if the session is offloaded, otherwise the session itself.
@@ -41,8 +41,8 @@ public final class Delegation {
     }
 
     /// The session that has sent the command, even if a script or another thread runs it.
-    public Session origin() {
-        var origin = recipient;
+    public Session originSession() {
+        var origin = replyRecipient;
         return origin == null ? client() : origin;
     }
 
@@ -51,7 +51,7 @@ public final class Delegation {
     }
 
     /// Valid only if the session is offloaded.
-    boolean remembersReads() {
-        return remembersReads;
+    boolean tracksReadKeys() {
+        return tracksReadKeys;
     }
 }

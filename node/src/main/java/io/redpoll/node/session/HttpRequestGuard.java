@@ -15,10 +15,10 @@ public final class HttpRequestGuard {
 
     /// Closes the connection, without a reply, if the client sent HTTP.
     ///
-    /// @param name the name of the unknown command that the client sent
+    /// @param commandName the name of the unknown command that the client sent
     /// @return whether the connection was closed
-    public static boolean refuse(Slice name, Session session) {
-        if (session.caller() != Caller.CLIENT || (!name.is("POST") && !name.is("Host:"))) {
+    public static boolean closeIfHttp(Slice commandName, Session session) {
+        if (session.caller() != Caller.CLIENT || (!commandName.is("POST") && !commandName.is("Host:"))) {
             return false;
         }
         LOG.log(

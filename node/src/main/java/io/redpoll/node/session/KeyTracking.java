@@ -5,26 +5,31 @@ import java.util.List;
 /// A session's CLIENT TRACKING options: how it is notified of changes to keys that it may have cached.
 ///
 /// Each CLIENT TRACKING ON creates a new object. Any thread may read it. Only the session's thread changes it, except
-/// through [#redirectBroken()].
+/// through [#markRedirectBroken()].
 public final class KeyTracking {
     private final boolean broadcast;
     private final boolean optIn;
     private final boolean optOut;
     private final boolean noLoop;
-    private final long redirect;
+    private final long redirectClientId;
     private final List<byte[]> prefixes;
-    private boolean caching;
+    private boolean hasCachingFlag;
     private volatile boolean redirectBroken;
 
-    /// @param redirect id of the session that is notified instead; 0 for none
+    /// @param redirectClientId id of the session that is notified instead; 0 for none
     /// @param prefixes the key prefixes to track in broadcast mode, sorted bytewise
     public KeyTracking(
-            boolean broadcast, boolean optIn, boolean optOut, boolean noLoop, long redirect, List<byte[]> prefixes) {
+            boolean broadcast,
+            boolean optIn,
+            boolean optOut,
+            boolean noLoop,
+            long redirectClientId,
+            List<byte[]> prefixes) {
         this.broadcast = broadcast;
         this.optIn = optIn;
         this.optOut = optOut;
         this.noLoop = noLoop;
-        this.redirect = redirect;
+        this.redirectClientId = redirectClientId;
         this.prefixes = List.copyOf(prefixes);
     }
 
@@ -49,8 +54,8 @@ public final class KeyTracking {
     }
 
     /// Id of the session that is notified instead; 0 for none.
-    public long redirect() {
-        return redirect;
+    public long redirectClientId() {
+        return redirectClientId;
     }
 
     /// The key prefixes to track in broadcast mode, sorted bytewise. The caller must not change them.
@@ -59,17 +64,17 @@ public final class KeyTracking {
     }
 
     /// Whether CLIENT CACHING was sent for the command, or the transaction, that follows.
-    public boolean isCaching() {
-        return caching;
+    public boolean hasCachingFlag() {
+        return hasCachingFlag;
     }
 
-    public void caching(boolean is) {
-        caching = is;
+    public void setCachingFlag(boolean isSet) {
+        hasCachingFlag = isSet;
     }
 
     /// Whether keys that the session reads now count as cached.
-    public boolean remembers() {
-        return !broadcast && (!optIn || caching) && (!optOut || !caching);
+    public boolean tracksReadKeys() {
+        return !broadcast && (!optIn || hasCachingFlag) && (!optOut || !hasCachingFlag);
     }
 
     /// Whether the session that is to be notified has disconnected.
@@ -77,7 +82,7 @@ public final class KeyTracking {
         return redirectBroken;
     }
 
-    public void redirectBroken() {
+    public void markRedirectBroken() {
         redirectBroken = true;
     }
 }

@@ -32,13 +32,13 @@ public final class Mailbox {
     private static final int CHUNK_BYTES = 256 * 1024;
 
     /// If more bytes than this are waiting, a single summary may replace many messages.
-    private static final int DETAILED_BYTES_MAX = 4 << 20;
+    private static final int SUMMARY_THRESHOLD_BYTES = 4 << 20;
 
     /// The threshold while the heap for clients is half full. Otherwise one write could close thousands of them.
-    private static final int DETAILED_BYTES_IF_SHORT_MAX = 1 << 10;
+    private static final int LOW_HEAP_SUMMARY_THRESHOLD_BYTES = 1 << 10;
 
     /// The same threshold for output that the client has not read yet. It is higher because that may be one long reply.
-    private static final int DETAILED_OUTPUT_BYTES_MAX = 32 << 20;
+    private static final int OUTPUT_SUMMARY_THRESHOLD_BYTES = 32 << 20;
 
     /// The approximate heap memory of the objects of a queued message, and of those that messages share.
     private static final int MESSAGE_HEAP_BYTES = 56;
@@ -51,7 +51,7 @@ public final class Mailbox {
         int bytes();
 
         /// The heap memory that it shares with the messages for other sessions.
-        SharedBytes shared();
+        SharedBytes sharedBytes();
 
         /// The bytes that only this message keeps in the heap, without its object.
         default int ownBytes() {
@@ -60,14 +60,14 @@ public final class Mailbox {
 
         /// Writes it in the recipient's protocol; writes nothing if the recipient has unsubscribed meanwhile. On the
         /// recipient's event loop.
-        void writeTo(ByteBuf out, Session to);
+        void writeTo(ByteBuf out, Session recipient);
     }
 
     /// Heap memory that counts towards the [ClientBudget] once, as long as any mailbox has a message with it.
     public static final class SharedBytes {
 
         private final long bytes;
-        private final AtomicInteger messages = new AtomicInteger();
+        private final AtomicInteger referenceCount = new AtomicInteger();
 
         /// @param bytes without the headers of objects
         public SharedBytes(long bytes) {
@@ -76,12 +76,12 @@ public final class Mailbox {
 
         /// Returns the bytes to count.
         private long retain() {
-            return messages.getAndIncrement() == 0 ? bytes : 0;
+            return referenceCount.getAndIncrement() == 0 ? bytes : 0;
         }
 
         /// Returns the bytes that count no longer.
         private long release() {
-            return messages.decrementAndGet() == 0 ? bytes : 0;
+            return referenceCount.decrementAndGet() == 0 ? bytes : 0;
         }
     }
 
@@ -89,7 +89,7 @@ public final class Mailbox {
     private final @Nullable ClientBudget budget;
     private final Queue<PushMessage> messages = new ConcurrentLinkedQueue<>();
     private final AtomicLong waitingBytes = new AtomicLong();
-    private final AtomicBoolean scheduled = new AtomicBoolean();
+    private final AtomicBoolean isSendScheduled = new AtomicBoolean();
 
     /// Whether a summary is waiting, or is about to be added.
     private final AtomicBoolean hasSummary = new AtomicBoolean();
@@ -111,7 +111,7 @@ public final class Mailbox {
         long waiting =
                 waitingBytes.addAndGet(message.bytes()) + session.connection().outputBytes();
         if (unsentBytesMax > 0 && waiting > unsentBytesMax) {
-            discard();
+            discardMessages();
             LOG.log(
                     Level.WARNING,
                     "Closing {0}: {1} bytes of unread messages exceed client-output-buffer-limit",
@@ -120,22 +120,22 @@ public final class Mailbox {
             return;
         }
         long heapBytes =
-                MESSAGE_HEAP_BYTES + message.ownBytes() + message.shared().retain();
+                MESSAGE_HEAP_BYTES + message.ownBytes() + message.sharedBytes().retain();
         messages.add(message);
         if (budget != null) {
-            budget.charge(heapBytes);
+            budget.chargeHeapOrEvict(heapBytes);
         }
-        if (scheduled.compareAndSet(false, true)) {
-            session.connection().execute(this::send);
+        if (isSendScheduled.compareAndSet(false, true)) {
+            session.connection().execute(this::drainToConnection);
         }
     }
 
     /// Like [#put(PushMessage, long)], but if many bytes are already waiting, a single summary replaces this message
     /// and all further ones until the summary is sent.
-    public void put(PushMessage message, PushMessage summary) {
+    public void putOrSummarize(PushMessage message, PushMessage summary) {
         boolean isHeapShort = budget != null && budget.isHeapHalfFull();
-        if (waitingBytes.get() <= (isHeapShort ? DETAILED_BYTES_IF_SHORT_MAX : DETAILED_BYTES_MAX)
-                && session.connection().outputBytes() <= DETAILED_OUTPUT_BYTES_MAX) {
+        if (waitingBytes.get() <= (isHeapShort ? LOW_HEAP_SUMMARY_THRESHOLD_BYTES : SUMMARY_THRESHOLD_BYTES)
+                && session.connection().outputBytes() <= OUTPUT_SUMMARY_THRESHOLD_BYTES) {
             put(message, 0);
         } else if (hasSummary.compareAndSet(false, true)) {
             put(summary, 0);
@@ -144,7 +144,7 @@ public final class Mailbox {
 
     /// Writes the queued messages to the reply buffer, so that they precede the next replies. Called on the session's
     /// event loop, before requests are run.
-    void deliver() {
+    void drainToReplyBuffer() {
         if (messages.isEmpty()) {
             return;
         }
@@ -154,26 +154,26 @@ public final class Mailbox {
         });
     }
 
-    private void send() {
-        scheduled.set(false);
+    private void drainToConnection() {
+        isSendScheduled.set(false);
         drain(session.connection()::push);
     }
 
     /// @param receiver gets the messages in chunks, which it must release
     private void drain(Consumer<ByteBuf> receiver) {
         hasSummary.set(false); // before the summary is taken: what changes from now on needs another
-        for (var next = take(); next != null; next = take()) {
+        for (var next = pollMessage(); next != null; next = pollMessage()) {
             var chunk = GrowingBuffers.allocate(ByteBufAllocator.DEFAULT, Math.min(next.bytes(), CHUNK_BYTES));
             boolean fits;
             do {
                 var extended = tryWrite(next, chunk);
                 fits = extended != null;
                 chunk = Objects.requireNonNullElse(extended, chunk);
-            } while (fits && chunk.readableBytes() <= CHUNK_BYTES && (next = take()) != null);
+            } while (fits && chunk.readableBytes() <= CHUNK_BYTES && (next = pollMessage()) != null);
             if (fits && !chunk.isReadable()) {
                 chunk.release();
-            } else if (budget == null || (fits && budget.takesReply(session, chunk.readableBytes()))) {
-                session.dependencies().sawMessages();
+            } else if (budget == null || (fits && budget.tryMakeRoomForReply(session, chunk.readableBytes()))) {
+                session.replyDependencies().notePushMessages();
                 receiver.accept(chunk);
             } else {
                 chunk.release();
@@ -191,7 +191,8 @@ public final class Mailbox {
         boolean isLong = message.bytes() > CHUNK_BYTES;
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
             if (budget != null
-                    && ((isLong && !budget.takesReply(session, bytes)) || !room.tryReserveNextStep(message.bytes()))) {
+                    && ((isLong && !budget.tryMakeRoomForReply(session, bytes))
+                            || !room.tryReserveNextStep(message.bytes()))) {
                 return null;
             }
             var out = isLong ? GrowingBuffers.resize(chunk, bytes) : chunk.ensureWritable(message.bytes());
@@ -200,14 +201,14 @@ public final class Mailbox {
         }
     }
 
-    private @Nullable PushMessage take() {
+    private @Nullable PushMessage pollMessage() {
         var next = messages.poll();
         if (next != null) {
             waitingBytes.addAndGet(-next.bytes());
             long heapBytes =
-                    MESSAGE_HEAP_BYTES + next.ownBytes() + next.shared().release();
+                    MESSAGE_HEAP_BYTES + next.ownBytes() + next.sharedBytes().release();
             if (budget != null) {
-                budget.charge(-heapBytes);
+                budget.chargeHeapOrEvict(-heapBytes);
             }
         }
         return next;
@@ -219,11 +220,11 @@ public final class Mailbox {
     }
 
     /// Drops the queued messages and all further ones, because the connection is being closed. From any thread.
-    void discard() {
+    void discardMessages() {
         isDiscarding = true;
-        var next = take();
+        var next = pollMessage();
         while (next != null) {
-            next = take();
+            next = pollMessage();
         }
     }
 }

@@ -3,7 +3,7 @@ package io.redpoll.node.session;
 /// What a [Transaction] must know about a command that it queues.
 public interface QueuedCommand {
     /// Whether the command is refused above `maxmemory`.
-    boolean grows();
+    boolean isDeniedOnOom();
 
     /// Whether it is not allowed on a replica that has lost its master.
     boolean needsFreshData();
@@ -18,5 +18,5 @@ public interface QueuedCommand {
     boolean changesCluster();
 
     /// Whether it is a cluster command for which EXEC locks no slot.
-    boolean isAboutTopology();
+    boolean isTopologyCommand();
 }

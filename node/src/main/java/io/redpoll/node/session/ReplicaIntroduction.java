@@ -6,20 +6,20 @@ package io.redpoll.node.session;
 public final class ReplicaIntroduction {
     private volatile int port;
     private volatile String host = "";
-    private volatile boolean acceptsNewId;
+    private volatile boolean acceptsNewReplicationId;
     private volatile boolean wantsOffsetEarly;
     private volatile boolean isValkey9;
     private volatile boolean wantsOnlySnapshot;
-    private volatile boolean leavesOutKeys;
-    private volatile boolean leavesOutFunctions;
+    private volatile boolean excludesKeys;
+    private volatile boolean excludesFunctions;
 
     /// `listening-port`; 0 if the client did not send it.
     public int port() {
         return port;
     }
 
-    public void port(int listensOn) {
-        port = listensOn;
+    public void port(int listeningPort) {
+        port = listeningPort;
     }
 
     /// `ip-address`; empty to use the address of the connection.
@@ -27,13 +27,13 @@ public final class ReplicaIntroduction {
         return host;
     }
 
-    public void host(String announced) {
-        host = announced;
+    public void setHost(String announcedHost) {
+        host = announcedHost;
     }
 
     /// `capa psync2`: whether it accepts a new replication id when it resumes.
-    public boolean acceptsNewId() {
-        return acceptsNewId;
+    public boolean acceptsNewReplicationId() {
+        return acceptsNewReplicationId;
     }
 
     /// `capa early-offset`, which only Redpoll knows: whether it wants the reply FULLRESYNC at the moment of the
@@ -43,9 +43,9 @@ public final class ReplicaIntroduction {
     }
 
     /// Notes a capability of `REPLCONF capa`. Unknown ones are ignored, as in Redis.
-    public void capability(String name) {
+    public void addCapability(String name) {
         if (name.equalsIgnoreCase("psync2")) {
-            acceptsNewId = true;
+            acceptsNewReplicationId = true;
         } else if (name.equalsIgnoreCase("early-offset")) {
             wantsOffsetEarly = true;
         }
@@ -56,8 +56,8 @@ public final class ReplicaIntroduction {
         return isValkey9;
     }
 
-    public void isValkey9(boolean is) {
-        isValkey9 = is;
+    public void setValkey9(boolean isVersion9OrLater) {
+        isValkey9 = isVersion9OrLater;
     }
 
     /// `rdb-only`: whether it wants only a snapshot, without the changes that follow.
@@ -65,22 +65,22 @@ public final class ReplicaIntroduction {
         return wantsOnlySnapshot;
     }
 
-    public void wantsOnlySnapshot(boolean does) {
-        wantsOnlySnapshot = does;
+    public void setWantsOnlySnapshot(boolean isRdbOnly) {
+        wantsOnlySnapshot = isRdbOnly;
     }
 
     /// `rdb-filter-only`: whether the keys are left out.
-    public boolean leavesOutKeys() {
-        return leavesOutKeys;
+    public boolean excludesKeys() {
+        return excludesKeys;
     }
 
     /// `rdb-filter-only`: whether the libraries of functions are left out.
-    public boolean leavesOutFunctions() {
-        return leavesOutFunctions;
+    public boolean excludesFunctions() {
+        return excludesFunctions;
     }
 
-    public void leavesOut(boolean keys, boolean functions) {
-        leavesOutKeys = keys;
-        leavesOutFunctions = functions;
+    public void excludeFromSnapshot(boolean keys, boolean functions) {
+        excludesKeys = keys;
+        excludesFunctions = functions;
     }
 }

@@ -7,17 +7,17 @@ import io.redpoll.proto.resp.RespWriter;
 /// Commands note the dependencies here. Before the replies are sent, the [ReplyGate] takes them, and decides whether
 /// the replies must wait for the disk or for replicas. Owned by the event loop of its session.
 public final class ReplyDependencies {
-    /// See [#takeDataSeen()].
-    public static final long NOTHING_SEEN = -1;
+    /// See [#takeReadMasterPeriod()].
+    public static final long NO_DATA_READ = -1;
 
     private final RespWriter reply;
     private boolean isStrict = true;
 
     /// Whether replies that are still to be sent were made before CLIENT STRICT off.
-    private boolean wasStrict;
+    private boolean hasUnsentStrictReplies;
 
-    private long dataSeenIn = NOTHING_SEEN;
-    private boolean hasMessages;
+    private long readMasterPeriod = NO_DATA_READ;
+    private boolean hasPushMessages;
     private long writtenPosition;
     private boolean hasWritten;
 
@@ -30,15 +30,15 @@ public final class ReplyDependencies {
         return isStrict;
     }
 
-    public void strict(boolean is) {
-        wasStrict |= isStrict && (dataSeenIn != NOTHING_SEEN || hasMessages);
-        isStrict = is;
+    public void strict(boolean enabled) {
+        hasUnsentStrictReplies |= isStrict && (readMasterPeriod != NO_DATA_READ || hasPushMessages);
+        isStrict = enabled;
     }
 
     /// Returns whether any reply to be sent was made while [#isStrict()] was true, and resets that.
-    public boolean takeStrict() {
-        boolean any = isStrict || wasStrict;
-        wasStrict = false;
+    public boolean takeHasStrictReplies() {
+        boolean any = isStrict || hasUnsentStrictReplies;
+        hasUnsentStrictReplies = false;
         return any;
     }
 
@@ -48,35 +48,35 @@ public final class ReplyDependencies {
     /// value that was noted before a command blocked is overwritten, because no reply depends on it.
     ///
     /// @param masterPeriod this node's master period when the data was read; 0 if it was not the master;
-    ///     [#NOTHING_SEEN] has no effect
-    public void sawData(long masterPeriod) {
-        if (masterPeriod != NOTHING_SEEN && (dataSeenIn <= 0 || reply.size() == 0)) {
-            dataSeenIn = masterPeriod;
+    ///     [#NO_DATA_READ] has no effect
+    public void noteDataRead(long masterPeriod) {
+        if (masterPeriod != NO_DATA_READ && (readMasterPeriod <= 0 || reply.size() == 0)) {
+            readMasterPeriod = masterPeriod;
         }
     }
 
     /// Whether a reply in the buffer depends on data.
-    public boolean hasReplyAboutData() {
-        return dataSeenIn != NOTHING_SEEN && reply.size() > 0;
+    public boolean hasDataDependentReply() {
+        return readMasterPeriod != NO_DATA_READ && reply.size() > 0;
     }
 
     /// Notes that the next reply contains messages of channels or invalidations. On the session's event loop.
-    void sawMessages() {
-        hasMessages = true;
+    void notePushMessages() {
+        hasPushMessages = true;
     }
 
     /// Returns whether the reply to be sent contains messages, and resets that.
-    public boolean takeMessagesSeen() {
-        boolean had = hasMessages;
-        hasMessages = false;
+    public boolean takeHasPushMessages() {
+        boolean had = hasPushMessages;
+        hasPushMessages = false;
         return had;
     }
 
-    /// Returns the master period that [#sawData(long)] noted for the reply to be sent, and resets it;
-    /// [#NOTHING_SEEN] if the reply does not depend on data.
-    public long takeDataSeen() {
-        long seenIn = dataSeenIn;
-        dataSeenIn = NOTHING_SEEN;
+    /// Returns the master period that [#noteDataRead(long)] noted for the reply to be sent, and resets it;
+    /// [#NO_DATA_READ] if the reply does not depend on data.
+    public long takeReadMasterPeriod() {
+        long seenIn = readMasterPeriod;
+        readMasterPeriod = NO_DATA_READ;
         return seenIn;
     }
 
@@ -86,7 +86,7 @@ public final class ReplyDependencies {
         return writtenPosition;
     }
 
-    public void writtenPosition(long position) {
+    public void noteWrittenPosition(long position) {
         writtenPosition = position;
         hasWritten = position > 0;
     }
@@ -97,7 +97,7 @@ public final class ReplyDependencies {
     }
 
     /// Returns [#hasWritten()], and resets it.
-    public boolean takeWritten() {
+    public boolean takeHasWritten() {
         boolean had = hasWritten;
         hasWritten = false;
         return had;

@@ -11,11 +11,12 @@ public interface ReplyGate {
     /// The condition for sending the reply that was just created for a session; null if the reply may be sent at once.
     /// Called on the session's event loop.
     @Nullable
-    Condition condition(Session session);
+    Condition sendConditionFor(Session session);
 
     /// Whether the replies acknowledge a write without waiting for the replicas. They should then be sent after the
-    /// message that takes the write there. Called on the session's event loop, before [#condition(Session)].
-    default boolean followsStream(Session session) {
+    /// message that takes the write there. Called on the session's event loop, before
+    /// [#sendConditionFor(Session)].
+    default boolean repliesAfterReplicationSend(Session session) {
         return false;
     }
 
@@ -24,9 +25,9 @@ public interface ReplyGate {
         boolean isMet();
 
         /// Tells a waiter, on any thread, once the condition is met or can never be met.
-        void whenMet(Waiter waiter);
+        void notifyWhenMet(Waiter waiter);
 
-        /// Lets the waiter of [#whenMet] be dropped, because the client has disconnected.
+        /// Lets the waiter of [#notifyWhenMet] be dropped, because the client has disconnected.
         default void cancel() {}
     }
 

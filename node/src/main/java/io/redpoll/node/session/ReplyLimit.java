@@ -24,7 +24,7 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     private final MemoryReservation reservation = new MemoryReservation(MemoryCeiling.PROCESS);
 
     /// Offset in the reply buffer at which the reply of the current command begins, or [#NO_COMMAND].
-    private int replyStart = NO_COMMAND;
+    private int replyStartOffset = NO_COMMAND;
 
     private boolean mayAbort;
     private boolean isDropping;
@@ -39,25 +39,25 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     /// Called before a command runs.
     ///
     /// @param isAbortable whether the command may be aborted in the middle of its reply, because it changes nothing
-    /// @param mark the size of the reply buffer before this command's reply
-    public void beginReply(boolean isAbortable, int mark) {
+    /// @param startOffset the size of the reply buffer before this command's reply
+    public void beginReply(boolean isAbortable, int startOffset) {
         mayAbort = isAbortable;
         isDropping = false;
-        replyStart = mark;
+        replyStartOffset = startOffset;
     }
 
     /// Called after a command has run.
     ///
-    /// @param mark the size of the reply buffer before this command's reply
+    /// @param startOffset the size of the reply buffer before this command's reply
     /// @return whether the reply was dropped, because it was too long and the command could not be aborted
-    public boolean endReply(int mark) {
+    public boolean endReply(int startOffset) {
         reservation.close();
         boolean isLost = isDropping;
         mayAbort = false;
         isDropping = false;
-        replyStart = NO_COMMAND;
+        replyStartOffset = NO_COMMAND;
         if (isLost) {
-            reply.truncate(mark);
+            reply.truncate(startOffset);
         }
         return isLost;
     }
@@ -79,14 +79,14 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     }
 
     /// Drops the reply of the command in progress.
-    public void discardReply() {
+    public void discardCurrentReply() {
         isDropping = true;
     }
 
     /// Drops large replies from now on, for a session whose replies nobody reads.
-    public void discardReplies() {
+    public void discardAllLargeReplies() {
         isDropping = true;
-        replyStart = 0;
+        replyStartOffset = 0;
     }
 
     /// How often a client was closed because a reply of this session exceeded its limits.
@@ -95,21 +95,21 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     }
 
     @Override
-    public void grows(long bytes) {
-        checkReply(bytes);
+    public void beforeGrowth(long bytes) {
+        enforceReplyLimit(bytes);
     }
 
     @Override
-    public boolean discards(long bytes) {
-        checkReply(bytes);
+    public boolean shouldDiscardString(long bytes) {
+        enforceReplyLimit(bytes);
         return isDropping;
     }
 
-    private void checkReply(long bytes) {
+    private void enforceReplyLimit(long bytes) {
         if (bytes > BufferTooLongException.BYTES_MAX && !mayAbort) {
             dropAllOutput();
         }
-        if (!isDropping && !takesReply(bytes)) {
+        if (!isDropping && !acceptReplyOrClose(bytes)) {
             if (mayAbort) {
                 throw CommandException.REPLY_ABOVE_LIMIT;
             }
@@ -118,27 +118,27 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
         if (isDropping) {
             // The command continues, and its reply is dropped. Errors and invalidations are written between commands:
             // then all output is dropped, because the connection is being closed.
-            reply.truncate(replyStart);
+            reply.truncate(replyStartOffset);
         }
     }
 
     /// Makes room in a full buffer, so that a write or a transaction does not fail half-way.
     private void dropAllOutput() {
         isDropping = true;
-        replyStart = NO_COMMAND;
+        replyStartOffset = NO_COMMAND;
         refusalCount++;
-        var recipient = session.delegation().origin();
+        var recipient = session.delegation().originSession();
         if (recipient == session) {
             session.markClosing();
         }
         recipient.connection().close();
     }
 
-    private boolean takesReply(long bytes) {
+    private boolean acceptReplyOrClose(long bytes) {
         if (bytes > BufferTooLongException.BYTES_MAX) {
             return true; // the writer refuses it
         }
-        var recipient = session.delegation().origin();
+        var recipient = session.delegation().originSession();
         boolean takes = recipient.connection().takesReply(bytes)
                 && (recipient.caller() == Caller.CLIENT ? tryReserve(bytes) : hasRoomWithoutClient.test(bytes));
         refusalCount += takes ? 0 : 1;
@@ -149,7 +149,7 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     }
 
     private boolean tryReserve(long bytes) {
-        return replyStart == NO_COMMAND
-                || reservation.tryReserveNextStep(bytes - reply.size() - ClientBudget.EMERGENCY_BYTES);
+        return replyStartOffset == NO_COMMAND
+                || reservation.tryReserveNextStep(bytes - reply.size() - ClientBudget.EMERGENCY_EXCESS_BYTES);
     }
 }

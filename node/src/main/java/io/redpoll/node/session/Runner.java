@@ -11,7 +11,7 @@ public interface Runner {
     int run(Session session, Requests requests);
 
     /// The client has disconnected: frees everything that was held for it.
-    void closed(Session session);
+    void onSessionClosed(Session session);
 
     /// Frees memory that is kept for reuse. Called between requests.
     default void releaseCachedBlocks() {}

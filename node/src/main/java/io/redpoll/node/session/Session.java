@@ -28,29 +28,29 @@ public final class Session {
     private final @Nullable ClientBudget budget;
 
     /// Whether the script in progress can start again on another thread; null unless the session runs scripts.
-    private final @Nullable BooleanSupplier scriptMayMove;
+    private final @Nullable BooleanSupplier scriptMayBeOffloaded;
 
     private final ClientOptions options = new ClientOptions();
     private final Subscriptions subscriptions = new Subscriptions();
     private final Delegation delegation = new Delegation(this);
     private final ClientInfo info;
     private final ReplyLimit replyLimit;
-    private final ReplyDependencies dependencies;
+    private final ReplyDependencies replyDependencies;
 
     private int db;
     private boolean authenticated;
     private volatile User user = User.UNRESTRICTED;
     private volatile boolean replica;
-    private @Nullable ReplicaIntroduction introduction;
+    private @Nullable ReplicaIntroduction replicaIntroduction;
     private volatile @Nullable Mailbox mailbox;
     private @Nullable Transaction transaction;
     private volatile @Nullable Waiting waiting;
 
     /// Whether CLIENT REPLY suppresses the reply of the command that waits.
-    private boolean isWaitMuted;
+    private boolean isWaitingReplyMuted;
 
     /// This field and the next one are changed under the lock of the [ClientBudget].
-    private volatile long heldBytes;
+    private volatile long chargedHeapBytes;
 
     private boolean isHeapReleased;
     private boolean closing;
@@ -73,17 +73,17 @@ public final class Session {
             RespWriter reply,
             long nowNs,
             @Nullable ClientBudget budget,
-            @Nullable BooleanSupplier scriptMayMove,
+            @Nullable BooleanSupplier scriptMayBeOffloaded,
             LongPredicate hasReplyRoomWithoutClient) {
         this.id = id;
         this.caller = caller;
         this.connection = connection;
         this.reply = reply;
         this.budget = budget;
-        this.scriptMayMove = scriptMayMove;
+        this.scriptMayBeOffloaded = scriptMayBeOffloaded;
         this.info = new ClientInfo(nowNs);
         this.replyLimit = new ReplyLimit(this, reply, hasReplyRoomWithoutClient);
-        this.dependencies = new ReplyDependencies(reply);
+        this.replyDependencies = new ReplyDependencies(reply);
         reply.setGrowthCheck(replyLimit);
     }
 
@@ -92,17 +92,18 @@ public final class Session {
     /// @param connection says where the commands come from, for MONITOR and the slow log
     public static Session withoutClient(Caller caller, Connection connection, RespWriter reply) {
         var session = new Session(0, caller, connection, reply, 0, null, null, _ -> true);
-        session.authenticated(true);
+        session.setAuthenticated(true);
         return session;
     }
 
     /// A session that runs the commands of scripts, and needs no login.
     ///
-    /// @param mayMove whether the script in progress can start again on another thread
+    /// @param mayOffload whether the script in progress can start again on another thread
     /// @param hasReplyRoom checks the size of a reply if a master or a file has called the script
-    public static Session forScripts(RespWriter reply, BooleanSupplier mayMove, LongPredicate hasReplyRoom) {
-        var session = new Session(0, Caller.SCRIPT, DiscardingConnection.SCRIPT, reply, 0, null, mayMove, hasReplyRoom);
-        session.authenticated(true);
+    public static Session forScripts(RespWriter reply, BooleanSupplier mayOffload, LongPredicate hasReplyRoom) {
+        var session =
+                new Session(0, Caller.SCRIPT, DiscardingConnection.SCRIPT, reply, 0, null, mayOffload, hasReplyRoom);
+        session.setAuthenticated(true);
         return session;
     }
 
@@ -139,8 +140,8 @@ public final class Session {
         return replyLimit;
     }
 
-    public ReplyDependencies dependencies() {
-        return dependencies;
+    public ReplyDependencies replyDependencies() {
+        return replyDependencies;
     }
 
     public Delegation delegation() {
@@ -151,7 +152,7 @@ public final class Session {
         return db;
     }
 
-    public void db(int index) {
+    public void selectDb(int index) {
         db = index;
     }
 
@@ -159,15 +160,15 @@ public final class Session {
         return authenticated;
     }
 
-    public void authenticated(boolean is) {
-        authenticated = is;
+    public void setAuthenticated(boolean isAuthenticated) {
+        authenticated = isAuthenticated;
     }
 
     /// Sets the user of the connection.
     ///
     /// @param isAuthenticated false if this is the default user, and it still has to send its password
-    public void login(User next, boolean isAuthenticated) {
-        user = next;
+    public void login(User newUser, boolean isAuthenticated) {
+        user = newUser;
         authenticated = isAuthenticated;
     }
 
@@ -177,7 +178,7 @@ public final class Session {
     }
 
     /// Copies the client's user, database and options, so that this session can run commands on behalf of the client.
-    public void actFor(Session client) {
+    public void copyContextFrom(Session client) {
         user = client.user;
         db = client.db;
         options.copyFrom(client.options);
@@ -189,7 +190,7 @@ public final class Session {
     }
 
     /// Whether this session runs the commands of scripts.
-    public boolean isOfScript() {
+    public boolean isScriptSession() {
         return caller == Caller.SCRIPT;
     }
 
@@ -204,20 +205,20 @@ public final class Session {
     }
 
     /// Whether a command may move to another thread. It can do so only once. A script's command moves with the script.
-    public boolean mayMove() {
-        if (isOfScript()) {
-            return scriptMayMove != null && scriptMayMove.getAsBoolean();
+    public boolean mayOffload() {
+        if (isScriptSession()) {
+            return scriptMayBeOffloaded != null && scriptMayBeOffloaded.getAsBoolean();
         }
         return !isOffloaded() && !isWaiting() && connection.sharesThread();
     }
 
     /// Whether the keys that this session reads now count as cached by its client (CLIENT TRACKING).
-    public boolean remembersReads() {
+    public boolean tracksReadKeys() {
         if (isOffloaded()) {
-            return delegation.remembersReads();
+            return delegation.tracksReadKeys();
         }
         var tracking = subscriptions.tracking();
-        return tracking != null && tracking.remembers();
+        return tracking != null && tracking.tracksReadKeys();
     }
 
     /// Whether the client has asked for the replication stream (SYNC, PSYNC). Stays true until it disconnects.
@@ -230,27 +231,27 @@ public final class Session {
     }
 
     /// What the client has announced with REPLCONF.
-    public ReplicaIntroduction introduction() {
-        var known = introduction;
+    public ReplicaIntroduction replicaIntroduction() {
+        var known = replicaIntroduction;
         if (known == null) {
             known = new ReplicaIntroduction();
-            introduction = known;
+            replicaIntroduction = known;
         }
         return known;
     }
 
     /// Drops a command's reply if CLIENT REPLY has switched replies off.
     ///
-    /// @param mark the size of the reply buffer before this command's reply
+    /// @param replyStartOffset the size of the reply buffer before this command's reply
     /// @param isPush whether the command replies with push messages, which are always sent
-    public void muteFrom(int mark, boolean isPush) {
+    public void applyReplyMode(int replyStartOffset, boolean isPush) {
         switch (options.replyMode()) {
             case ON -> {}
-            case OFF -> reply.truncate(isPush ? reply.size() : mark);
-            case SKIP_NEXT -> options.replyMode(ReplyMode.SKIP);
+            case OFF -> reply.truncate(isPush ? reply.size() : replyStartOffset);
+            case SKIP_NEXT -> options.setReplyMode(ReplyMode.SKIP);
             case SKIP -> {
-                reply.truncate(isPush ? reply.size() : mark);
-                options.replyMode(ReplyMode.ON);
+                reply.truncate(isPush ? reply.size() : replyStartOffset);
+                options.setReplyMode(ReplyMode.ON);
             }
         }
     }
@@ -259,10 +260,10 @@ public final class Session {
     ///
     /// @param bytes the total memory that the command needs
     /// @throws CommandException if that would exceed the limit for the buffers of all clients
-    public void requireRoom(long bytes) {
-        var originBudget = delegation.origin().budget;
-        if (originBudget != null && !originBudget.hasRoom(bytes)) {
-            throw CommandException.NEEDS_TOO_MUCH;
+    public void requireOffHeapRoom(long bytes) {
+        var originBudget = delegation.originSession().budget;
+        if (originBudget != null && !originBudget.hasRoomForBuffers(bytes)) {
+            throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 
@@ -271,11 +272,11 @@ public final class Session {
     /// @param bytes an estimate; negative for freed memory
     /// @throws CommandException if the clients' heap limit is reached and this client uses the most; nothing is
     ///     counted then
-    public void hold(long bytes) {
+    public void chargeHeap(long bytes) {
         if (budget != null) {
             synchronized (budget) {
                 if (!isHeapReleased) {
-                    heldBytes = budget.hold(this, bytes);
+                    chargedHeapBytes = budget.chargeSessionHeap(this, bytes);
                 }
             }
         }
@@ -285,34 +286,34 @@ public final class Session {
     public void releaseHeap() {
         if (budget != null) {
             synchronized (budget) {
-                budget.forget(this);
-                heldBytes = 0;
+                budget.releaseSession(this);
+                chargedHeapBytes = 0;
                 isHeapReleased = true;
             }
         }
     }
 
     /// Bytes of the heap that are held for this client. From any thread.
-    public long heldBytes() {
-        return heldBytes;
+    public long chargedHeapBytes() {
+        return chargedHeapBytes;
     }
 
     /// Sets [ClientInfo#name()], and charges its memory.
     public void setName(Slice name) {
-        info.name(chargedCopy(name, info.name()));
+        info.setName(chargedCopy(name, info.name()));
     }
 
     public void setLibraryName(Slice name) {
-        info.libraryName(chargedCopy(name, info.libraryName()));
+        info.setLibraryName(chargedCopy(name, info.libraryName()));
     }
 
     public void setLibraryVersion(Slice version) {
-        info.libraryVersion(chargedCopy(version, info.libraryVersion()));
+        info.setLibraryVersion(chargedCopy(version, info.libraryVersion()));
     }
 
     private byte[] chargedCopy(Slice text, byte[] replaced) {
         var bytes = text.toBytes();
-        hold(bytes.length - replaced.length);
+        chargeHeap(bytes.length - replaced.length);
         return bytes;
     }
 
@@ -323,7 +324,7 @@ public final class Session {
     }
 
     /// The size of the messages in [#mailbox()]. From any thread.
-    long queuedBytes() {
+    long mailboxBytes() {
         var known = mailbox;
         return known == null ? 0 : known.waitingBytes();
     }
@@ -332,7 +333,7 @@ public final class Session {
     public void deliverMessages() {
         var known = mailbox;
         if (known != null) {
-            known.deliver();
+            known.drainToReplyBuffer();
         }
     }
 
@@ -350,12 +351,12 @@ public final class Session {
         return transaction;
     }
 
-    public void transaction(@Nullable Transaction begun) {
-        transaction = begun;
+    public void setTransaction(@Nullable Transaction newTransaction) {
+        transaction = newTransaction;
     }
 
     /// Whether it is between MULTI and EXEC or DISCARD.
-    public boolean isQueueing() {
+    public boolean isInMulti() {
         var current = transaction;
         return current != null && current.isOpen();
     }
@@ -373,27 +374,28 @@ public final class Session {
     /// Begins to wait, while a command runs. [#wake()] or [#replyAndWake] ends the wait.
     ///
     /// @throws IllegalStateException if it already waits. A second wake-up would end the wait of a later command
-    public void await(Waiting reason) {
+    public void beginWait(Waiting reason) {
         if (waiting != null) {
             throw new IllegalStateException("client " + id + " already waits");
         }
         waiting = reason;
-        isWaitMuted = options.replyMode() == ReplyMode.OFF || options.replyMode() == ReplyMode.SKIP;
+        isWaitingReplyMuted = options.replyMode() == ReplyMode.OFF || options.replyMode() == ReplyMode.SKIP;
     }
 
     /// Lets the command that waits go on to wait for something else. On the session's event loop only.
-    public void awaitNext(Waiting reason) {
+    public void replaceWait(Waiting reason) {
         waiting = reason;
     }
 
     /// Whether CLIENT REPLY suppresses the reply of the command that waits. On the session's event loop only.
-    public boolean isWaitMuted() {
-        return isWaitMuted;
+    public boolean isWaitingReplyMuted() {
+        return isWaitingReplyMuted;
     }
 
-    /// Writes the reply of the command that waits unless it [is muted][#isWaitMuted()], and calls [#wake()].
+    /// Writes the reply of the command that waits unless it [is muted][#isWaitingReplyMuted()], and calls
+    /// [#wake()].
     public void replyAndWake(Consumer<RespWriter> writer) {
-        if (!isWaitMuted) {
+        if (!isWaitingReplyMuted) {
             writer.accept(reply);
         }
         wake();
@@ -417,7 +419,7 @@ public final class Session {
     /// Closes a client that is no longer listed in [Sessions], from any thread. Its messages are dropped at once,
     /// because the budget cannot find it any more, and its event loop may be busy.
     void kill() {
-        mailbox().discard();
+        mailbox().discardMessages();
         connection.close();
     }
 
@@ -435,7 +437,7 @@ public final class Session {
     }
 
     /// The client has disconnected. Called once, by its connection.
-    public void disconnected() {
+    public void runDisconnectTasks() {
         closing = true;
         var tasks = disconnectTasks;
         disconnectTasks = null;
@@ -453,9 +455,9 @@ public final class Session {
         db = 0;
         login(defaultUser, defaultUser.needsNoPassword());
         options.reset();
-        dependencies.reset();
-        subscriptions.monitor(false);
-        hold(-info.name().length);
+        replyDependencies.reset();
+        subscriptions.setMonitor(false);
+        chargeHeap(-info.name().length);
         info.clearName();
         reply.setProtocol(2);
     }

@@ -10,17 +10,17 @@ import org.jspecify.annotations.Nullable;
 /// The clients that are connected. Safe for any thread.
 public final class Sessions {
 
-    private final SurplusConnections surplus = new SurplusConnections();
+    private final SurplusConnections surplusConnections = new SurplusConnections();
 
     private final Map<Long, Session> sessionsById = new ConcurrentHashMap<>();
     private final AtomicLong lastId = new AtomicLong();
     private final ClientBudget budget;
-    private volatile long receivedBefore;
-    private final LongAdder rejected = new LongAdder();
+    private volatile long lastIdAtReset;
+    private final LongAdder rejectedCount = new LongAdder();
     private final LongAdder outputLimitDisconnections = new LongAdder();
     private final LongAdder queryLimitDisconnections = new LongAdder();
-    private final LongAdder reads = new LongAdder();
-    private final LongAdder writes = new LongAdder();
+    private final LongAdder socketReadCount = new LongAdder();
+    private final LongAdder socketWriteCount = new LongAdder();
     private final LongAdder bytesReceived = new LongAdder();
     private final LongAdder bytesSent = new LongAdder();
 
@@ -56,8 +56,8 @@ public final class Sessions {
         session.kill();
     }
 
-    public SurplusConnections surplus() {
-        return surplus;
+    public SurplusConnections surplusConnections() {
+        return surplusConnections;
     }
 
     public @Nullable Session find(long id) {
@@ -69,17 +69,17 @@ public final class Sessions {
     }
 
     /// Clients accepted since the start, or since [#resetCounts()].
-    public long received() {
-        return lastId.get() - receivedBefore;
+    public long acceptedCount() {
+        return lastId.get() - lastIdAtReset;
     }
 
     /// Counts a client that was refused because there were too many.
-    public void reject() {
-        rejected.increment();
+    public void countRejection() {
+        rejectedCount.increment();
     }
 
-    public long rejected() {
-        return rejected.sum();
+    public long rejectedCount() {
+        return rejectedCount.sum();
     }
 
     /// Counts a client that was closed by `client-output-buffer-limit`.
@@ -101,33 +101,33 @@ public final class Sessions {
     }
 
     /// Counts bytes that a client sent.
-    public void received(int bytes) {
-        reads.increment();
+    public void countBytesReceived(int bytes) {
+        socketReadCount.increment();
         bytesReceived.add(bytes);
     }
 
     /// Counts bytes that were sent to a client.
-    public void sent(int bytes) {
-        writes.increment();
+    public void countBytesSent(int bytes) {
+        socketWriteCount.increment();
         bytesSent.add(bytes);
     }
 
     /// Number of reads from client connections.
-    public long reads() {
-        return reads.sum();
+    public long socketReadCount() {
+        return socketReadCount.sum();
     }
 
     /// Number of writes to client connections.
     public long writes() {
-        return writes.sum();
+        return socketWriteCount.sum();
     }
 
     /// Sets the counters to zero that CONFIG RESETSTAT resets.
     public void resetCounts() {
-        receivedBefore = lastId.get();
-        rejected.reset();
-        reads.reset();
-        writes.reset();
+        lastIdAtReset = lastId.get();
+        rejectedCount.reset();
+        socketReadCount.reset();
+        socketWriteCount.reset();
         bytesReceived.reset();
         bytesSent.reset();
     }

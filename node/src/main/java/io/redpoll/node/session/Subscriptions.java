@@ -41,8 +41,8 @@ public final class Subscriptions {
         return monitor;
     }
 
-    public void monitor(boolean is) {
-        monitor = is;
+    public void setMonitor(boolean enabled) {
+        monitor = enabled;
     }
 
     /// What CLIENT TRACKING asked for; null if it is off.
@@ -50,7 +50,7 @@ public final class Subscriptions {
         return tracking;
     }
 
-    public void tracking(@Nullable KeyTracking mode) {
+    public void setTracking(@Nullable KeyTracking mode) {
         tracking = mode;
     }
 }

@@ -19,15 +19,16 @@ public final class SurplusConnections {
     /// How long a connection has for its first request.
     private static final long WAIT_MS_MAX = 500;
 
-    private static final String ARGUMENT = "\\$\\d+\r\n([^\r]*)\r\n";
+    private static final String BULK_STRING_REGEX = "\\$\\d+\r\n([^\r]*)\r\n";
 
     /// An optional AUTH with its one or two arguments, and UPGRADE.
-    private static final Pattern HANDSHAKE = Pattern.compile("(\\*[23]\r\n\\$4\r\nAUTH\r\n" + ARGUMENT + "(?:"
-            + ARGUMENT + ")?)?(?:" + Pattern.quote(PeerServer.UPGRADE_REQUEST) + "|"
-            + Pattern.quote(PeerServer.REPLICATION_REQUEST) + ")");
+    private static final Pattern PEER_HANDSHAKE =
+            Pattern.compile("(\\*[23]\r\n\\$4\r\nAUTH\r\n" + BULK_STRING_REGEX + "(?:"
+                    + BULK_STRING_REGEX + ")?)?(?:" + Pattern.quote(PeerServer.UPGRADE_REQUEST) + "|"
+                    + Pattern.quote(PeerServer.REPLICATION_REQUEST) + ")");
 
     /// Refuses each of the latest connections.
-    private final Queue<Runnable> refusals = new ArrayBlockingQueue<>(COUNT_MAX);
+    private final Queue<Runnable> refusalTasks = new ArrayBlockingQueue<>(COUNT_MAX);
 
     SurplusConnections() {}
 
@@ -41,8 +42,8 @@ public final class SurplusConnections {
             timeout.cancel(false); // it would keep the connection in the heap
             loop.execute(refusal);
         };
-        while (!refusals.offer(displace)) {
-            var oldest = refusals.poll();
+        while (!refusalTasks.offer(displace)) {
+            var oldest = refusalTasks.poll();
             if (oldest != null) {
                 oldest.run();
             }
@@ -50,20 +51,20 @@ public final class SurplusConnections {
     }
 
     /// Whether these first bytes of a connection are the handshake of a peer, which is sent in one piece.
-    public static boolean isHandshake(ByteBuf first) {
-        var parts = HANDSHAKE.matcher(first.toString(StandardCharsets.ISO_8859_1));
+    public static boolean isPeerHandshake(ByteBuf firstBytes) {
+        var parts = PEER_HANDSHAKE.matcher(firstBytes.toString(StandardCharsets.ISO_8859_1));
         // With a wrong count or length, the rest of an argument would run as further commands.
         return parts.matches()
-                && (parts.group(1) == null || parts.group(1).equals(auth(parts.group(2), parts.group(3))));
+                && (parts.group(1) == null || parts.group(1).equals(encodeAuthRequest(parts.group(2), parts.group(3))));
     }
 
-    private static String auth(String first, @Nullable String second) {
+    private static String encodeAuthRequest(String first, @Nullable String second) {
         return second == null
-                ? "*2\r\n" + bulk("AUTH") + bulk(first)
-                : "*3\r\n" + bulk("AUTH") + bulk(first) + bulk(second);
+                ? "*2\r\n" + encodeBulkString("AUTH") + encodeBulkString(first)
+                : "*3\r\n" + encodeBulkString("AUTH") + encodeBulkString(first) + encodeBulkString(second);
     }
 
-    private static String bulk(String text) {
+    private static String encodeBulkString(String text) {
         return "$" + text.length() + "\r\n" + text + "\r\n";
     }
 }

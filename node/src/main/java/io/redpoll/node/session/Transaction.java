@@ -8,7 +8,8 @@ import io.redpoll.proto.resp.Arguments;
 import io.redpoll.proto.resp.RespWriter;
 import org.jspecify.annotations.Nullable;
 
-/// What MULTI queued and what WATCH watches, for one session. Owned by its event loop, except for [#touch()].
+/// What MULTI queued and what WATCH watches, for one session. Owned by its event loop, except for
+/// [#markWatchedKeyTouched()].
 public final class Transaction {
     /// How much heap EXEC needs to run the queue, for each command and each argument.
     private static final int HEAP_BYTES_PER_COMMAND = 32;
@@ -21,24 +22,24 @@ public final class Transaction {
     private final @Nullable Transaction original;
 
     private @Nullable ByteBuf queue;
-    private int count;
+    private int commandCount;
     private int database;
-    private int bytes;
-    private int capacity;
+    private int queueBytes;
+    private int queueCapacityBytes;
     private long queueHeapBytes;
     private boolean open;
-    private boolean refused;
-    private boolean writes;
-    private boolean grows;
+    private boolean hasQueueingError;
+    private boolean hasWrites;
+    private boolean isDeniedOnOom;
     private boolean needsFreshData;
     private boolean needsLoadedData;
     private boolean needsConnection;
     private boolean changesCluster;
-    private boolean hasOtherCommands;
-    private volatile boolean touched;
-    private volatile int watched;
-    private long watchedUntilMs = Long.MAX_VALUE;
-    private long mapVersion;
+    private boolean hasNonTopologyCommands;
+    private volatile boolean isWatchedKeyTouched;
+    private volatile int watchedKeyCount;
+    private long firstWatchedExpiryMs = Long.MAX_VALUE;
+    private long watchedMapVersion;
 
     public Transaction(Session session) {
         this.session = session;
@@ -49,15 +50,15 @@ public final class Transaction {
         this.session = original.session;
         this.original = original;
         this.queue = original.queue == null ? null : original.queue.retain();
-        this.count = original.count;
+        this.commandCount = original.commandCount;
         this.queueHeapBytes = original.queueHeapBytes;
         this.open = original.open;
-        this.writes = original.writes;
-        this.grows = original.grows;
+        this.hasWrites = original.hasWrites;
+        this.isDeniedOnOom = original.isDeniedOnOom;
         this.needsFreshData = original.needsFreshData;
         this.needsLoadedData = original.needsLoadedData;
         this.needsConnection = original.needsConnection;
-        this.watchedUntilMs = original.watchedUntilMs;
+        this.firstWatchedExpiryMs = original.firstWatchedExpiryMs;
     }
 
     /// A copy with the same commands, for another thread that runs and releases them. The original still watches the
@@ -67,7 +68,7 @@ public final class Transaction {
     }
 
     /// The transaction that watches the keys: this one, unless it is a copy.
-    public Transaction watcher() {
+    public Transaction watchingTransaction() {
         return original == null ? this : original;
     }
 
@@ -92,7 +93,7 @@ public final class Transaction {
     }
 
     /// Notes a queued SELECT.
-    public void select(int index) {
+    public void noteQueuedSelect(int index) {
         database = index;
     }
 
@@ -100,28 +101,28 @@ public final class Transaction {
     ///
     /// @param mayWrite whether the command may change keys, directly or through a script, or may write to the
     ///     journal
-    public void note(QueuedCommand command, boolean mayWrite) {
-        writes |= mayWrite;
-        grows |= command.grows();
+    public void noteQueuedCommand(QueuedCommand command, boolean mayWrite) {
+        hasWrites |= mayWrite;
+        isDeniedOnOom |= command.isDeniedOnOom();
         needsFreshData |= command.needsFreshData();
         needsLoadedData |= command.needsLoadedData();
         needsConnection |= command.needsConnection();
         changesCluster |= command.changesCluster();
-        hasOtherCommands |= !command.isAboutTopology();
+        hasNonTopologyCommands |= !command.isTopologyCommand();
     }
 
     /// Whether a command may be queued together with the earlier ones. A transaction that changes the cluster may
-    /// contain only commands that are [about the topology][QueuedCommand#isAboutTopology()].
-    public boolean accepts(QueuedCommand command) {
-        return command.isAboutTopology() ? !(hasOtherCommands && command.changesCluster()) : !changesCluster;
+    /// contain only commands that are [about the topology][QueuedCommand#isTopologyCommand()].
+    public boolean mayQueue(QueuedCommand command) {
+        return command.isTopologyCommand() ? !(hasNonTopologyCommands && command.changesCluster()) : !changesCluster;
     }
 
     /// Copies a request's bytes (RESP) after those queued before.
     ///
     /// @throws CommandException if the client holds too much
-    public void add(ByteBufAllocator allocator, long address, int length, int arguments) {
-        long heapBytes = HEAP_BYTES_PER_COMMAND + (long) HEAP_BYTES_PER_ARGUMENT * arguments;
-        session.hold(heapBytes);
+    public void add(ByteBufAllocator allocator, long address, int length, int argumentCount) {
+        long heapBytes = HEAP_BYTES_PER_COMMAND + (long) HEAP_BYTES_PER_ARGUMENT * argumentCount;
+        session.chargeHeap(heapBytes);
         queueHeapBytes += heapBytes;
         var target = queue;
         if (target == null) {
@@ -132,9 +133,9 @@ public final class Transaction {
         int end = target.writerIndex();
         Memory.copy(address, target.memoryAddress() + end, length);
         target.writerIndex(end + length);
-        bytes = end + length;
-        capacity = target.capacity();
-        count++;
+        queueBytes = end + length;
+        queueCapacityBytes = target.capacity();
+        commandCount++;
     }
 
     /// Like [#add(ByteBufAllocator, long, int, int)], for a call that was not received as RESP.
@@ -153,13 +154,13 @@ public final class Transaction {
     }
 
     /// Size of the queue in bytes. From any thread; may be slightly out of date.
-    public int bytes() {
-        return bytes;
+    public int queueBytes() {
+        return queueBytes;
     }
 
     /// The memory of the queue, including its spare room. From any thread; may be slightly out of date.
-    public int capacity() {
-        return capacity;
+    public int queueCapacityBytes() {
+        return queueCapacityBytes;
     }
 
     /// The memory that adding a request of this length takes.
@@ -173,22 +174,22 @@ public final class Transaction {
     }
 
     /// The number of arguments of all queued commands, including their names.
-    public int arguments() {
-        return (int) ((queueHeapBytes - (long) HEAP_BYTES_PER_COMMAND * count) / HEAP_BYTES_PER_ARGUMENT);
+    public int argumentCount() {
+        return (int) ((queueHeapBytes - (long) HEAP_BYTES_PER_COMMAND * commandCount) / HEAP_BYTES_PER_ARGUMENT);
     }
 
-    public int count() {
-        return count;
+    public int commandCount() {
+        return commandCount;
     }
 
     /// Whether a queued command may change keys, directly or through a script, or may write to the journal.
     public boolean hasWrites() {
-        return writes;
+        return hasWrites;
     }
 
     /// Whether a queued command may need memory.
-    public boolean grows() {
-        return grows;
+    public boolean isDeniedOnOom() {
+        return isDeniedOnOom;
     }
 
     /// Whether any queued command is not allowed on a replica that has lost its master.
@@ -217,63 +218,65 @@ public final class Transaction {
     }
 
     /// Notes that a command could not be queued, so that EXEC fails.
-    public void refuse() {
-        refused = true;
+    public void markQueueingError() {
+        hasQueueingError = true;
     }
 
-    public boolean isRefused() {
-        return refused;
+    public boolean hasQueueingError() {
+        return hasQueueingError;
     }
 
     /// Notes that a watched key was changed, so that EXEC does nothing. From any thread, under the key's slot lock.
-    public void touch() {
-        touched = true;
+    public void markWatchedKeyTouched() {
+        isWatchedKeyTouched = true;
     }
 
-    public boolean isTouched() {
-        return touched;
+    public boolean isWatchedKeyTouched() {
+        return isWatchedKeyTouched;
     }
 
     /// Notes how many keys it watches.
-    public void watched(int keys) {
-        watched = keys;
+    public void setWatchedKeyCount(int keys) {
+        watchedKeyCount = keys;
     }
 
     /// How many keys it watches. From any thread.
-    public int watched() {
-        return watched;
+    public int watchedKeyCount() {
+        return watchedKeyCount;
     }
 
     /// Notes the version of the cluster map when the last key was watched.
-    public void mapVersion(long version) {
-        mapVersion = version;
+    public void setWatchedMapVersion(long version) {
+        watchedMapVersion = version;
     }
 
-    public long mapVersion() {
-        return mapVersion;
+    public long watchedMapVersion() {
+        return watchedMapVersion;
     }
 
     /// Notes the expiry time of a watched key. Expiry counts as a change, even if the key has not been deleted by the
-    /// time of EXEC. Changes of the expiry time itself are reported to [#touch()].
-    public void watchUntil(long expiresAtMs) {
-        watchedUntilMs = Math.min(watchedUntilMs, expiresAtMs);
+    /// time of EXEC. Changes of the expiry time itself are reported to [#markWatchedKeyTouched()].
+    public void noteWatchedKeyExpiry(long expiresAtMs) {
+        firstWatchedExpiryMs = Math.min(firstWatchedExpiryMs, expiresAtMs);
     }
 
     /// Whether a watched key was changed or has expired.
     public boolean hasWatchedKeyChanged(long nowMs) {
-        return touched || watchedUntilMs <= nowMs || (original != null && original.touched);
+        return isWatchedKeyTouched
+                || firstWatchedExpiryMs <= nowMs
+                || (original != null && original.isWatchedKeyTouched);
     }
 
     /// Frees the queue's memory. The watched keys must have been unregistered before.
     public void release() {
-        touched = true;
+        isWatchedKeyTouched = true;
         var held = queue;
         queue = null;
         if (held != null) {
             held.release();
         }
         if (original == null) {
-            session.hold(-queueHeapBytes);
+            session.chargeHeap(-queueHeapBytes);
         }
         queueHeapBytes = 0;
     }

@@ -10,12 +10,12 @@ public interface Waiting {
 
     /// Whether a client that has closed its half of the connection counts as disconnected. As in Redis, that holds
     /// for blocking commands and pauses. Other waits only stand for the time that a command takes.
-    default boolean needsOpenInput() {
+    default boolean endsOnHalfClose() {
         return false;
     }
 
     /// Bytes of buffers that are kept for the client while it waits. From any thread.
-    default long bytes() {
+    default long retainedBytes() {
         return 0;
     }
 

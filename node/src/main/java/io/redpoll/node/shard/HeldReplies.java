@@ -112,7 +112,7 @@ final class HeldReplies {
         }
 
         @Override
-        public void whenMet(ReplyGate.Waiter waiter) {
+        public void notifyWhenMet(ReplyGate.Waiter waiter) {
             boolean isLost;
             synchronized (waiting) {
                 isLost = !wasMet && masterPeriod <= endedMasterPeriod;

@@ -38,8 +38,8 @@ public final class JournalGate implements ReplyGate {
     }
 
     @Override
-    public @Nullable Condition condition(Session session) {
-        long position = session.dependencies().writtenPosition();
+    public @Nullable Condition sendConditionFor(Session session) {
+        long position = session.replyDependencies().writtenPosition();
         return isReserved(position) || isHolding() ? condition() : unreserved.reply(Long.MAX_VALUE, position, 0);
     }
 

@@ -27,19 +27,19 @@ public final class LeaseGate implements ReplyGate {
     }
 
     @Override
-    public @Nullable Condition condition(Session session) {
-        boolean hasWritten = session.dependencies().takeWritten();
-        var before = first.condition(session);
+    public @Nullable Condition sendConditionFor(Session session) {
+        boolean hasWritten = session.replyDependencies().takeHasWritten();
+        var before = first.sendConditionFor(session);
         return hasWritten && lease.isNeeded() && !isStrict(session) ? afterWrite(before) : before;
     }
 
     @Override
-    public boolean followsStream(Session session) {
-        return session.dependencies().hasWritten() && first.repliesBeforeReplication() && !isStrict(session);
+    public boolean repliesAfterReplicationSend(Session session) {
+        return session.replyDependencies().hasWritten() && first.repliesBeforeReplication() && !isStrict(session);
     }
 
     private boolean isStrict(Session session) {
-        return first.config().isStrict() && session.dependencies().isStrict();
+        return first.config().isStrict() && session.replyDependencies().isStrict();
     }
 
     private @Nullable Condition afterWrite(@Nullable Condition before) {
@@ -78,14 +78,14 @@ public final class LeaseGate implements ReplyGate {
         }
 
         @Override
-        public void whenMet(Waiter waiter) {
-            first.whenMet(new Waiter() {
+        public void notifyWhenMet(Waiter waiter) {
+            first.notifyWhenMet(new Waiter() {
                 @Override
                 public void conditionMet() {
                     if (second.isMet()) {
                         waiter.conditionMet();
                     } else {
-                        second.whenMet(waiter);
+                        second.notifyWhenMet(waiter);
                     }
                 }
 

@@ -34,7 +34,7 @@ public final class StrictGate implements ReplyGate {
         }
 
         @Override
-        public void whenMet(Waiter waiter) {
+        public void notifyWhenMet(Waiter waiter) {
             waiter.replyLost();
         }
     };
@@ -92,15 +92,15 @@ public final class StrictGate implements ReplyGate {
     }
 
     @Override
-    public @Nullable Condition condition(Session session) {
-        long readInPeriod = session.dependencies().takeDataSeen();
-        boolean hasMessages = session.dependencies().takeMessagesSeen();
-        boolean isStrict = session.dependencies().takeStrict();
+    public @Nullable Condition sendConditionFor(Session session) {
+        long readInPeriod = session.replyDependencies().takeReadMasterPeriod();
+        boolean hasMessages = session.replyDependencies().takeHasPushMessages();
+        boolean isStrict = session.replyDependencies().takeHasStrictReplies();
         var settings = config;
         if (!settings.isStrict() || !isStrict) {
-            return journalGate.condition(session);
+            return journalGate.sendConditionFor(session);
         }
-        if (readInPeriod == ReplyDependencies.NOTHING_SEEN) {
+        if (readInPeriod == ReplyDependencies.NO_DATA_READ) {
             long masterPeriod = state.masterPeriod();
             return hasMessages && masterPeriod != 0 ? condition(settings, masterPeriod) : null;
         }

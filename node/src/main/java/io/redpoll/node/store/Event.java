@@ -77,8 +77,8 @@ public enum Event {
     /// A write for which Redis has no notification.
     UNPUBLISHED(EventClass.MODULE, ""),
 
-    /// The key has expired. Reported by [KeyChangeListener#removed(int, io.redpoll.platform.bytes.Slice, Removal)],
-    /// not by a command.
+    /// The key has expired. Reported by
+    /// [KeyChangeListener#beforeRemoval(int, io.redpoll.platform.bytes.Slice, Removal)], not by a command.
     EXPIRED(EventClass.EXPIRED, "expired"),
     /// The key was removed because memory was short. Reported like [#EXPIRED].
     EVICTED(EventClass.EVICTED, "evicted"),

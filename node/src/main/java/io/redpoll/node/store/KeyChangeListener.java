@@ -11,13 +11,13 @@ public interface KeyChangeListener {
     /// Ignores all changes.
     KeyChangeListener NO_OP = new KeyChangeListener() {
         @Override
-        public void changed(int database, Slice key, Event event) {}
+        public void onChanged(int database, Slice key, Event event) {}
 
         @Override
-        public void onEvent(int database, Slice key, Event event) {}
+        public void onAdditionalEvent(int database, Slice key, Event event) {}
 
         @Override
-        public void removed(int database, Slice key, Removal why) {}
+        public void beforeRemoval(int database, Slice key, Removal why) {}
 
         @Override
         public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {}
@@ -25,19 +25,19 @@ public interface KeyChangeListener {
 
     /// Called when a command has created, changed or deleted a key, but only while
     /// [Access#setReportsChanges(boolean)] is on.
-    void changed(int database, Slice key, Event event);
+    void onChanged(int database, Slice key, Event event);
 
     /// Called for an additional event of a change that was already reported: SET with an expiry time reports
     /// `expire` after `set`, and SREM of the last member reports `del` after `srem`. Only while
     /// [Access#setReportsChanges(boolean)] is on.
-    void onEvent(int database, Slice key, Event event);
+    void onAdditionalEvent(int database, Slice key, Event event);
 
     /// Called before the store removes an expired or evicted key; the key still exists. If a command found the key,
     /// this call comes before the command's own change, so that the journal gets a DEL first.
-    void removed(int database, Slice key, Removal reason);
+    void beforeRemoval(int database, Slice key, Removal reason);
 
     /// Called after a read has cached its result in a string, at an offset in bytes.
-    default void cached(int database, Slice key, int offset, Slice bytes) {}
+    default void onResultCached(int database, Slice key, int offset, Slice bytes) {}
 
     /// Back-pressure: while this is true, keys are not evicted, and expired keys are removed only by writes.
     default boolean isBehind() {
@@ -45,37 +45,37 @@ public interface KeyChangeListener {
     }
 
     /// While this is true, reads change nothing, because no memory is reserved for what they add to the journal.
-    default boolean isRecordLarge() {
+    default boolean isJournalRecordLarge() {
         return false;
     }
 
     /// Called for a change that clients are not told about, such as what a consumer group has read.
-    default void changedSilently(int database, Slice key) {}
+    default void onSilentChange(int database, Slice key) {}
 
     /// Called before a command removes or checks so many expired fields of a hash that it will be slow; nothing has
     /// changed yet. An implementation may throw, to run the command on another thread.
-    default void removingMany() {}
+    default void beforeSlowExpiryWork() {}
 
     /// Called repeatedly while a scan waits for a slot's lock. The scan holds no other lock, so an implementation
     /// may throw to end it.
-    default void awaitingLock(int slot) {}
+    default void onAwaitingLock(int slot) {}
 
     /// Called before a command copies a string within the store; nothing has changed yet. An implementation may throw,
-    /// as in [#removingMany()].
-    default void copying(long bytes) {}
+    /// as in [#beforeSlowExpiryWork()].
+    default void beforeCopy(long bytes) {}
 
     /// Called before a temporary result gets another element. May throw to stop the command.
     ///
     /// @param bytes the memory of that element
     /// @param laterBytes the memory that is needed in addition to complete the result
-    default void building(long bytes, long laterBytes) {}
+    default void beforeResultGrows(long bytes, long laterBytes) {}
 
-    /// Like [#removed(int, Slice, Removal)], but for expired fields of a hash.
+    /// Like [#beforeRemoval(int, Slice, Removal)], but for expired fields of a hash.
     ///
     /// @param removesKey whether these are the last fields, so that the key is removed, too
     void fieldsExpired(int database, Slice key, FieldNames fields, boolean removesKey);
 
     /// Called when background expiry is done with a slot, before it releases the lock. The slot may be read now,
     /// through another [Access].
-    default void slotSwept() {}
+    default void onSlotSwept() {}
 }

@@ -153,8 +153,8 @@ public abstract class RecordAccess {
         this.listener = listener;
     }
 
-    /// Sets whether [KeyChangeListener#changed(int, Slice, Event)] and
-    /// [KeyChangeListener#onEvent(int, Slice, Event)] are called; initially false.
+    /// Sets whether [KeyChangeListener#onChanged(int, Slice, Event)] and
+    /// [KeyChangeListener#onAdditionalEvent(int, Slice, Event)] are called; initially false.
     public void setReportsChanges(boolean on) {
         this.reportsChanges = on;
     }
@@ -319,7 +319,7 @@ public abstract class RecordAccess {
     /// Reports the removal of the found record, then removes it.
     void reportAndRemove(long record, Removal reason) {
         earlierChangeCount++;
-        listener.removed(table.database().number, KeyRecord.key(record, removedKey), reason);
+        listener.beforeRemoval(table.database().number, KeyRecord.key(record, removedKey), reason);
         table.remove();
     }
 
@@ -330,39 +330,39 @@ public abstract class RecordAccess {
 
     /// Called before many expired keys or fields are removed or looked at.
     void beforeSlowExpiryWork() {
-        listener.removingMany();
+        listener.beforeSlowExpiryWork();
     }
 
-    /// See [KeyChangeListener#awaitingLock(int)].
+    /// See [KeyChangeListener#onAwaitingLock(int)].
     void onAwaitingLock(int slot) {
-        listener.awaitingLock(slot);
+        listener.onAwaitingLock(slot);
     }
 
     /// Notifies the listener that a string is about to be copied, which may be slow. Call it before anything changes.
     void beforeCopy(long record) {
         if (KeyRecord.isString(record)) {
-            listener.copying(KeyRecord.valueLength(record));
+            listener.beforeCopy(KeyRecord.valueLength(record));
         }
     }
 
     /// Like [#beforeCopy(long)], for a new string or tree of this size.
     void beforeAllocation(long bytes) {
-        listener.copying(bytes);
+        listener.beforeCopy(bytes);
     }
 
-    /// See [KeyChangeListener#building(long, long)].
+    /// See [KeyChangeListener#beforeResultGrows(long, long)].
     void beforeResultGrows(long bytes, long laterBytes) {
-        listener.building(bytes, laterBytes);
+        listener.beforeResultGrows(bytes, laterBytes);
     }
 
     /// Whether a read may now remove an expired key, or cache a result: see [#setReadsRemoveExpiredKeys(boolean)].
     public boolean mayReadChangeData() {
-        return readsRemoveExpiredKeys && !listener.isBehind() && !listener.isRecordLarge();
+        return readsRemoveExpiredKeys && !listener.isBehind() && !listener.isJournalRecordLarge();
     }
 
-    /// See [KeyChangeListener#cached(int, Slice, int, Slice)].
+    /// See [KeyChangeListener#onResultCached(int, Slice, int, Slice)].
     void reportCachedResult(Slice key, int offset, Slice bytes) {
-        listener.cached(table.database().number, key, offset, bytes);
+        listener.onResultCached(table.database().number, key, offset, bytes);
     }
 
     /// Called before expired fields of a hash are removed.
@@ -372,16 +372,16 @@ public abstract class RecordAccess {
         listener.fieldsExpired(table.database().number, key, fields, removesKey);
     }
 
-    /// See [KeyChangeListener#slotSwept()].
+    /// See [KeyChangeListener#onSlotSwept()].
     void reportSlotSwept() {
-        listener.slotSwept();
+        listener.onSlotSwept();
     }
 
     /// Counts a change of the command, and reports it.
     void reportChange(Slice key, Event event) {
         changeCount++;
         if (reportsChanges) {
-            listener.changed(table.database().number, key, event);
+            listener.onChanged(table.database().number, key, event);
         }
     }
 
@@ -389,14 +389,14 @@ public abstract class RecordAccess {
     void reportSilentChange(Slice key) {
         changeCount++;
         if (reportsChanges) {
-            listener.changedSilently(table.database().number, key);
+            listener.onSilentChange(table.database().number, key);
         }
     }
 
     /// Reports an additional event for a change that was already counted.
     void reportEvent(Slice key, Event event) {
         if (reportsChanges) {
-            listener.onEvent(table.database().number, key, event);
+            listener.onAdditionalEvent(table.database().number, key, event);
         }
     }
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class NamedKeyTest {
     /// Otherwise a map would compare each key with all other keys that have the same hash code.
     @Test
-    void keysOfOneHashCodeHaveAnOrder() {
+    void keysWithTheSameHashCodeAreOrdered() {
         var one = NamedKey.of(0, Slice.of("Aa"));
         var other = NamedKey.of(0, Slice.of("BB"));
         assertEquals(one.hashCode(), other.hashCode());
@@ -18,7 +18,7 @@ class NamedKeyTest {
     }
 
     @Test
-    void aKeyIsNotThatOfAnotherDatabase() {
+    void keysInDifferentDatabasesAreNotEqual() {
         assertEquals(NamedKey.of(1, Slice.of("k")), NamedKey.of(1, Slice.of("k")));
         assertNotEquals(NamedKey.of(0, Slice.of("k")), NamedKey.of(1, Slice.of("k")));
     }

@@ -1,6 +1,6 @@
 package io.redpoll.node.command;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Command.writes;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class CommandTableTest {
     static final class Some implements Family {
         final Command get = reads("get key", FAST).by(call -> {});
-        final Command config = holds("config").only();
+        final Command config = holdsSubcommands("config").asContainer();
         final Command configGet = runs("config|get parameter [parameter ...]").by(call -> {});
         final Command configSet =
                 runs("config|set parameter value [parameter value ...]").by(call -> {});
@@ -39,8 +39,8 @@ class CommandTableTest {
     private final CommandTable table = CommandTable.of(some);
 
     @Test
-    void aNameIsFoundInAnyCase() {
-        for (var command : table.commands()) {
+    void nameLookupIgnoresCase() {
+        for (var command : table.topLevelCommands()) {
             assertSame(command, table.find(Slice.of(command.name)));
             assertSame(command, table.find(Slice.of(command.name.toUpperCase(Locale.ROOT))));
         }
@@ -49,7 +49,7 @@ class CommandTableTest {
 
     @Test
     void nameWithOneWrongCharacterIsNotFound() {
-        for (var command : table.commands()) {
+        for (var command : table.topLevelCommands()) {
             for (int i = 0; i < command.name.length(); i++) {
                 for (char other : new char[] {0, '\r', '@', '[', 'x', '_', 0x7f}) {
                     var name = command.name.substring(0, i) + other + command.name.substring(i + 1);
@@ -75,9 +75,9 @@ class CommandTableTest {
     }
 
     @Test
-    void idsAreDense() {
-        for (int id = 0; id < table.all().size(); id++) {
-            assertEquals(id, table.all().get(id).id());
+    void commandIdsHaveNoGaps() {
+        for (int id = 0; id < table.allCommands().size(); id++) {
+            assertEquals(id, table.allCommands().get(id).id());
         }
     }
 

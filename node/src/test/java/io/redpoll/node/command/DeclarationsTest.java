@@ -32,7 +32,7 @@ class DeclarationsTest {
 
     @Test
     void derivedPropertiesMatchTheGoldenFile() throws IOException {
-        var now = TABLE.all().stream().map(DeclarationsTest::line).toList();
+        var now = TABLE.allCommands().stream().map(DeclarationsTest::line).toList();
         var accepted = lines("/commands.txt");
         if (now.equals(accepted)) {
             return;
@@ -57,7 +57,7 @@ class DeclarationsTest {
     void propertiesMatchRecordedRedis() throws IOException {
         var recorded = byName(lines("/redis-7.0/commands.txt"));
         var differences = new ArrayList<String>();
-        for (var command : TABLE.all()) {
+        for (var command : TABLE.allCommands()) {
             var theirs = recorded.get(command.name);
             if (theirs == null || withoutOwn(theirs).equals(withoutOwn(line(command)))) {
                 continue;
@@ -97,7 +97,7 @@ class DeclarationsTest {
     @Test
     void commandsMissingFromRecordedRedisAreNewer() throws IOException {
         var recorded = byName(lines("/redis-7.0/commands.txt"));
-        for (var command : TABLE.all()) {
+        for (var command : TABLE.allCommands()) {
             assertTrue(
                     recorded.containsKey(command.name) || isAfter(command.since(), RECORDED_VERSION),
                     command.name + " is said to be in Redis since " + command.since());
@@ -106,7 +106,7 @@ class DeclarationsTest {
 
     @Test
     void everyDeclarationIsComplete() {
-        for (var command : TABLE.all()) {
+        for (var command : TABLE.allCommands()) {
             assertTrue(command.summary().endsWith("."), command.name + " needs a sentence: .does(…)");
             assertTrue(command.since().matches("\\d+\\.\\d+\\.\\d+"), command.name + " needs a version: .since(…)");
             assertTrue(!command.complexity().isEmpty(), command.name + " needs a cost: .since(…)");
@@ -124,27 +124,28 @@ class DeclarationsTest {
                 command.name,
                 "arity " + command.arity,
                 "keys " + command.firstKey + " " + command.lastKey + " " + command.keyStep,
-                orNone(CommandInfo.flags(command).stream().sorted().collect(Collectors.joining(" "))),
-                orNone(CommandInfo.categories(command).stream().sorted().collect(Collectors.joining(" "))),
+                orNone(CommandInfo.flagNames(command).stream().sorted().collect(Collectors.joining(" "))),
+                orNone(CommandInfo.categoryNames(command).stream().sorted().collect(Collectors.joining(" "))),
                 orNone(specs(command)));
     }
 
     private static String specs(Command command) {
         return IntStream.range(0, command.keySpecs().size())
-                .mapToObj(
-                        i -> command.accesses().get(i).words().stream().sorted().collect(Collectors.joining(" "))
-                                + " "
-                                + spec(command.keySpecs().get(i)))
+                .mapToObj(i -> command.keyAccesses().get(i).flagNames().stream()
+                                .sorted()
+                                .collect(Collectors.joining(" "))
+                        + " "
+                        + spec(command.keySpecs().get(i)))
                 .collect(Collectors.joining("; "));
     }
 
     private static String spec(KeySpec spec) {
         return switch (spec) {
             case Range range -> "at " + range.first() + " to " + range.last() + " step " + range.step();
-            case Counted counted -> "at " + counted.count() + " counted 0 1 " + counted.step();
-            case Behind behind -> "after " + behind.word() + " from " + behind.from() + " to 0 step 1";
-            case HalfAfter half -> "after " + half.word() + " from " + half.from() + " to -1 step 1";
-            case Rest rest -> "after " + rest.word() + " from -2 to -1 step 1";
+            case Counted counted -> "at " + counted.numkeysIndex() + " counted 0 1 " + counted.step();
+            case Behind behind -> "after " + behind.keyword() + " from " + behind.searchStart() + " to 0 step 1";
+            case HalfAfter half -> "after " + half.keyword() + " from " + half.searchStart() + " to -1 step 1";
+            case Rest rest -> "after " + rest.keyword() + " from -2 to -1 step 1";
             case Unknown unknown -> "unknown unknown";
         };
     }

@@ -18,7 +18,7 @@ class KeyPositionsTest {
             }
         });
         assertTrue(bytes < 100_000, bytes + " bytes");
-        assertEquals(1_999_999, positions.at(999_999));
+        assertEquals(1_999_999, positions.positionOf(999_999));
     }
 
     @Test
@@ -30,8 +30,8 @@ class KeyPositionsTest {
             }
             assertEquals(count, positions.count());
             for (int i = 0; i < count; i++) {
-                assertEquals(i * i / 50 % 17, positions.at(i));
-                assertEquals(access(i), positions.access(i));
+                assertEquals(i * i / 50 % 17, positions.positionOf(i));
+                assertEquals(access(i), positions.accessOf(i));
             }
         }
     }

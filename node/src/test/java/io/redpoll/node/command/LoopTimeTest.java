@@ -71,7 +71,7 @@ class LoopTimeTest {
             var calls = new RandomCalls(
                     Families.table(), List.of(new byte[20]), new SplittableRandom(Seed.constantUntilFullRun()));
             var slow = new ArrayList<String>();
-            var commands = Families.table().all().stream()
+            var commands = Families.table().allCommands().stream()
                     .filter(command ->
                             command.hasKeys() && !command.has(Flag.BLOCKING) && command.group() != Group.SCRIPTING)
                     .toList();

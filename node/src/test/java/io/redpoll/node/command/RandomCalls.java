@@ -54,7 +54,7 @@ public final class RandomCalls {
     public RandomCalls(CommandTable table, List<byte[]> dumps, SplittableRandom random) {
         this.random = random;
         this.values = new RandomArguments(random, dumps);
-        this.commands = table.all().stream()
+        this.commands = table.allCommands().stream()
                 .filter(command -> !command.hasSubcommands() && !EXCLUDED.containsKey(command.name))
                 .toList();
     }

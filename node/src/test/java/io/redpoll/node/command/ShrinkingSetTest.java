@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ShrinkingSetTest {
     @Test
-    void tableIsReplacedAFewTimesAndKeepsTheOrder() {
+    void shrinkingReplacesTheTableRarelyAndKeepsTheOrder() {
         var tables = new AtomicInteger();
         var set = new ShrinkingSet<Integer>(() -> {
             tables.incrementAndGet();

@@ -43,7 +43,7 @@ class SyntaxTest {
                 "copy source:key destination:key [DB destination-db:integer] [REPLACE]; -3",
                 "zrangebyscore key min:double max:double [WITHSCORES] [LIMIT offset count]; -4"
             })
-    void arityFollows(String syntax, int arity) {
+    void arityIsDerivedFromTheSyntax(String syntax, int arity) {
         assertEquals(arity, new Syntax(syntax).arity());
     }
 
@@ -65,7 +65,7 @@ class SyntaxTest {
     }
 
     private static List<KeySpec> keys(String syntax) {
-        return new Syntax(syntax).keys().specs();
+        return new Syntax(syntax).keyLayout().specs();
     }
 
     @Test
@@ -75,14 +75,14 @@ class SyntaxTest {
         assertShort("bitop AND|OR destkey:key key [key ...]", 2, -1, 1);
         assertShort("zunionstore destination:key numkeys key [key ...]", 1, 1, 1);
         assertTrue(new Syntax("zunionstore destination:key numkeys key [key ...]")
-                .keys()
+                .keyLayout()
                 .isMovable());
         assertShort("zunion numkeys key [key ...]", 0, 0, 0);
     }
 
     private static void assertShort(String syntax, int first, int last, int step) {
-        var keys = new Syntax(syntax).keys();
-        assertEquals(new Range(first, last, step), new Range(keys.first(), keys.last(), keys.step()), syntax);
+        var keys = new Syntax(syntax).keyLayout();
+        assertEquals(new Range(first, last, step), new Range(keys.firstKey(), keys.lastKey(), keys.keyStep()), syntax);
     }
 
     @Test
@@ -135,7 +135,7 @@ class SyntaxTest {
     private static void isASyntaxOrRefused(String text) {
         try {
             var syntax = new Syntax(text);
-            assertTrue(Math.abs(syntax.arity()) >= syntax.nameCount(), text);
+            assertTrue(Math.abs(syntax.arity()) >= syntax.nameWordCount(), text);
             assertEquals(syntax.arity(), new Syntax(syntax.toString()).arity(), text);
         } catch (IllegalArgumentException e) {
             assertTrue(String.valueOf(e.getMessage()).contains(text), text);
@@ -165,11 +165,11 @@ class SyntaxTest {
             return;
         }
         int count = Math.abs(command.arity) + (command.arity < 0 ? more : 0);
-        assertTrue(command.accepts(count), text + " with " + count);
+        assertTrue(command.acceptsArgumentCount(count), text + " with " + count);
         var positions = new KeyPositions();
         command.findKeys(new Twos(count), positions);
         for (int i = 0; i < positions.count(); i++) {
-            assertTrue(positions.at(i) > 0 && positions.at(i) < count, text + " with " + count);
+            assertTrue(positions.positionOf(i) > 0 && positions.positionOf(i) < count, text + " with " + count);
         }
     }
 
@@ -185,7 +185,7 @@ class SyntaxTest {
 
     @Test
     void hintOmitsTheNameAndTheTypes() {
-        assertEquals("key [key ...] timeout", new Syntax("blpop key [key ...] timeout:double").hint());
+        assertEquals("key [key ...] timeout", new Syntax("blpop key [key ...] timeout:double").argumentsHint());
     }
 
     @ParameterizedTest
@@ -202,7 +202,7 @@ class SyntaxTest {
                 "get [a|]",
                 "a|b|c"
             })
-    void whatIsNoSyntaxIsRefused(String syntax) {
+    void invalidSyntaxIsRefused(String syntax) {
         assertThrows(IllegalArgumentException.class, () -> new Syntax(syntax));
     }
 }

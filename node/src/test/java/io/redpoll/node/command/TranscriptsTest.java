@@ -23,7 +23,7 @@ class TranscriptsTest {
     @Test
     void everyCommandIsSentByATest() throws IOException {
         var sent = sent(texts());
-        var unsent = Families.table().all().stream()
+        var unsent = Families.table().allCommands().stream()
                 .filter(command -> !command.hasSubcommands() && !isOfCluster(command))
                 .map(command -> command.name)
                 .filter(name -> !sent.contains(name))

@@ -58,7 +58,7 @@ class CompatibilityPageTest {
     }
 
     private static String command(String name, CommandTable table) {
-        if (table.all().stream().anyMatch(command -> command.name.equals(name))) {
+        if (table.allCommands().stream().anyMatch(command -> command.name.equals(name))) {
             return "yes";
         }
         return REASONS.entrySet().stream()

@@ -25,7 +25,7 @@ class CommandTipsTest {
             collect(connection.askReply("COMMAND"), theirs);
         }
         var ours = new HashMap<String, List<String>>();
-        Families.table().all().stream()
+        Families.table().allCommands().stream()
                 .filter(command -> theirs.containsKey(command.name))
                 .forEach(command -> ours.put(command.name, command.tips()));
         theirs.keySet().retainAll(ours.keySet());

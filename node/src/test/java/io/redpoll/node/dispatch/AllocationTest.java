@@ -50,7 +50,7 @@ class AllocationTest {
     private final Requests requests = new Requests();
 
     AllocationTest() {
-        session.authenticated(true);
+        session.setAuthenticated(true);
     }
 
     private Dispatcher dispatcher() {
@@ -74,13 +74,13 @@ class AllocationTest {
     }
 
     @Test
-    void warmCountersAllocateNothing() {
+    void warmCounterCommandsAllocateNothing() {
         assertEquals(0, bytesFor("INCR", ""), "INCR");
         assertEquals(0, bytesFor("MGET", ""), "MGET");
     }
 
     @Test
-    void warmBitsAllocateNothing() {
+    void warmBitCommandsAllocateNothing() {
         assertEquals(0, bytesFor("SETBIT", " 100 1"), "SETBIT");
         assertEquals(0, bytesFor("GETBIT", " 100"), "GETBIT");
         assertEquals(0, bytesFor("BITCOUNT", " 1 -1"), "BITCOUNT");

@@ -78,7 +78,7 @@ class CommandJournallerTest {
         var call = call("mset", key, value, Slice.of("k"), value);
         try {
             assertEquals(
-                    CommandException.NEEDS_TOO_MUCH,
+                    CommandException.NEEDS_TOO_MUCH_MEMORY,
                     assertThrows(CommandException.class, () -> ArgumentMemory.reserve(call, 0)));
         } finally {
             call.memory().release();
@@ -94,10 +94,10 @@ class CommandJournallerTest {
 
         assertThrows(
                 BufferTooLongException.class,
-                () -> journaller.record(set("v"), 256, 1, 1, BufferTooLongException.BYTES_MAX));
+                () -> journaller.recordCall(set("v"), 256, 1, 1, BufferTooLongException.BYTES_MAX));
 
         assertEquals(end, journal.end());
-        assertTrue(journaller.record(set("v"), 0, 1, 0, 0) > end);
+        assertTrue(journaller.recordCall(set("v"), 0, 1, 0, 0) > end);
     }
 
     /// The record of a transaction or script has to fit into one buffer.
@@ -107,7 +107,7 @@ class CommandJournallerTest {
         var journaller = new CommandJournaller(journal, 1000);
         journaller.beginGroup();
         assertDoesNotThrow(() -> journaller.requireRoom(set("v".repeat(2000))), "one command always fits");
-        journaller.record(set("v".repeat(600)), 0, 1, 0, 0);
+        journaller.recordCall(set("v".repeat(600)), 0, 1, 0, 0);
         assertDoesNotThrow(() -> journaller.requireRoom(set("v".repeat(100))));
         assertEquals(
                 CommandException.TRANSACTION_TOO_LONG,
@@ -119,9 +119,9 @@ class CommandJournallerTest {
         journal.activate();
         var journaller = new CommandJournaller(journal, 1000);
         journaller.beginGroup();
-        journaller.record(set("v".repeat(600)), 0, 1, 0, 0);
+        journaller.recordCall(set("v".repeat(600)), 0, 1, 0, 0);
 
-        journaller.record(set("v".repeat(2800)), 0, 1, 0, 0);
+        journaller.recordCall(set("v".repeat(2800)), 0, 1, 0, 0);
 
         assertTrue(journal.end() > 600 && journal.end() < 2800, "the first part is in the journal");
         assertTrue(journaller.endGroup() > 3400);
@@ -134,8 +134,8 @@ class CommandJournallerTest {
         var call = set("v");
         call.journalAs(1).bulk("FLUSHALL");
         long start = journal.end();
-        long bytes =
-                journaller.recordKeys(call, CommandException.INTERNAL, new KeyPositions(), _ -> true, 0, 1) - start;
+        long bytes = journaller.recordKeyContents(call, CommandException.INTERNAL, new KeyPositions(), _ -> true, 0, 1)
+                - start;
         call.clearRecord();
 
         call.journalAs(1).bulk("FLUSHALL");
@@ -143,7 +143,7 @@ class CommandJournallerTest {
 
         assertEquals(
                 start + 2 * bytes,
-                journaller.recordKeys(call, CommandException.INTERNAL, new KeyPositions(), _ -> true, 0, 1));
+                journaller.recordKeyContents(call, CommandException.INTERNAL, new KeyPositions(), _ -> true, 0, 1));
     }
 
     @ParameterizedTest
@@ -156,7 +156,7 @@ class CommandJournallerTest {
     }
 
     @Test
-    void commandWithABugIsNotJournalledInPlaceOfItsKeys() {
+    void commandThatHitsABugIsNotJournalledIfItsKeysDoNotFit() {
         assertEquals(0, recordLargeKey(VALUE_BYTES / 2, CommandException.INTERNAL));
     }
 
@@ -169,7 +169,8 @@ class CommandJournallerTest {
         keyspace.locks().lock(call.at(1).slot());
         try {
             call.strings().set(call.at(1), Slice.of("v".repeat(VALUE_BYTES)), Strings.NO_EXPIRY, Event.SET);
-            return new CommandJournaller(journal, recordBytesMax).recordKeys(call, failure, keys, _ -> true, 0, 1);
+            return new CommandJournaller(journal, recordBytesMax)
+                    .recordKeyContents(call, failure, keys, _ -> true, 0, 1);
         } finally {
             keyspace.locks().unlock(call.at(1).slot());
         }

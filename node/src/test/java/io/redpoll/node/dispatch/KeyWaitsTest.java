@@ -75,7 +75,8 @@ class KeyWaitsTest {
 
         void watching(Call call) {
             if (!look(call, call.at(1))) {
-                call.control().await(call, new AwaitedKeys(1, 1, Type.STRING, 0, true, null, Watching::lookAgain));
+                call.control()
+                        .blockOnKeys(call, new AwaitedKeys(1, 1, Type.STRING, 0, true, null, Watching::lookAgain));
             }
         }
 
@@ -98,22 +99,23 @@ class KeyWaitsTest {
 
     /// A thread that serves the clients of a key may stay at one of them for long.
     @Test
-    void finishedWaitKeepsNoLaterOneInTheHeap() {
+    void finishedWaitDoesNotRetainLaterWaits() {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         var waits = dispatch.keyWaits();
         for (int i = 0; i < 3; i++) {
             loop.client(dispatch).ask("BLPOP foo 0");
         }
-        var current = Objects.requireNonNull(waits.first(waits.queues(0).getFirst()));
-        var later = new WeakReference<>(waits.after(current));
+        var current =
+                Objects.requireNonNull(waits.firstEntry(waits.queuesOfDb(0).getFirst()));
+        var later = new WeakReference<>(waits.nextEntry(current));
 
-        waits.all().subList(0, 2).forEach(KeyWait::cancel);
+        waits.allWaits().subList(0, 2).forEach(KeyWait::cancel);
 
         Await.until("the later one is collected", () -> {
             System.gc();
             return later.refersTo(null);
         });
-        assertEquals(waits.all().getFirst(), Objects.requireNonNull(waits.after(current)).wait);
+        assertEquals(waits.allWaits().getFirst(), Objects.requireNonNull(waits.nextEntry(current)).wait);
     }
 
     @Test
@@ -133,7 +135,7 @@ class KeyWaitsTest {
     void queueDropsItsKeyWithItsLastClient() {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         loop.client(dispatch).ask("BLPOP foo 0");
-        var queue = dispatch.keyWaits().queues(0).getFirst();
+        var queue = dispatch.keyWaits().queuesOfDb(0).getFirst();
         dispatch.keyWaits().failAll();
         assertEquals(0, queue.key.length);
     }

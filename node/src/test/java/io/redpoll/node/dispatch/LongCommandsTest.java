@@ -21,9 +21,9 @@ class LongCommandsTest {
     void serverIsBusyWhileAnOverdueScriptLocksAllSlots() {
         var one = scripts.begin(false);
         var other = scripts.begin(true);
-        one.overdue();
+        one.markOverdue();
         assertFalse(state.is(ServingState.BUSY), "its keys alone are held");
-        other.overdue();
+        other.markOverdue();
         assertTrue(state.is(ServingState.BUSY));
         other.end();
         assertFalse(state.is(ServingState.BUSY));
@@ -37,9 +37,9 @@ class LongCommandsTest {
     void finishedScriptCannotBecomeOverdue() {
         var script = scripts.begin(true);
         script.end();
-        script.overdue();
+        script.markOverdue();
         assertFalse(state.is(ServingState.BUSY));
-        assertFalse(scripts.any());
+        assertFalse(scripts.isAnyRunning());
     }
 
     @Test
@@ -54,8 +54,8 @@ class LongCommandsTest {
         workers.lock(2);
         var waitsForOne = client();
         var waitsForOther = client();
-        pauses.await(waitsForOne, 1, pauses.wakeUps());
-        pauses.await(waitsForOther, 2, pauses.wakeUps());
+        pauses.pauseSession(waitsForOne, 1, pauses.wakeUps());
+        pauses.pauseSession(waitsForOther, 2, pauses.wakeUps());
         workers.unlock(1);
         one.end();
         assertFalse(waitsForOne.isWaiting());
@@ -71,7 +71,7 @@ class LongCommandsTest {
         scripts.begin(false);
         var client = client();
         var pauses = new Pauses(state, new SlotLocks(), () -> {});
-        pauses.await(client, 1, pauses.wakeUps());
+        pauses.pauseSession(client, 1, pauses.wakeUps());
         assertFalse(client.isWaiting());
     }
 
@@ -84,8 +84,8 @@ class LongCommandsTest {
         var runs = new AtomicInteger();
         Runnable task = runs::incrementAndGet;
         var script = scripts.begin(false);
-        scripts.whenOneEnds(task);
-        scripts.whenOneEnds(task);
+        scripts.runAfterNextEnd(task);
+        scripts.runAfterNextEnd(task);
         script.end();
         assertEquals(1, runs.get());
     }

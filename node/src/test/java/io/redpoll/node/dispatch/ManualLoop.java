@@ -66,7 +66,7 @@ final class ManualLoop {
         private Client(Dispatcher dispatcher) {
             super("here");
             this.dispatcher = dispatcher;
-            session.authenticated(true);
+            session.setAuthenticated(true);
         }
 
         /// The reply to a command line; empty if the command waits or is held back.

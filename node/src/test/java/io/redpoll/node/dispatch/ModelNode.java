@@ -213,7 +213,7 @@ public final class ModelNode implements AutoCloseable {
         dispatcher = dispatch.dispatcher();
         session =
                 new Session(1, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT), nowMs);
-        session.authenticated(true);
+        session.setAuthenticated(true);
         if (isRecording) {
             journal.activate();
         }
@@ -366,7 +366,7 @@ public final class ModelNode implements AutoCloseable {
                 for (long frame = records.polledAddress(); frame < end; frame += Frame.size(frame)) {
                     replay(frame, replay);
                 }
-                replay.finish();
+                replay.awaitAllApplied();
             }
             expectSame(other, "the journal's replay in lanes");
         }
@@ -411,7 +411,7 @@ public final class ModelNode implements AutoCloseable {
         var other = empty();
         try (var applier = other.dispatch.appliers().forJournal(other.keyspace)) {
             for (var piece = snapshot.take(); piece != null; piece = snapshot.take()) {
-                applier.applyEach(piece.memoryAddress(), piece.readableBytes());
+                applier.applySnapshotCommands(piece.memoryAddress(), piece.readableBytes());
                 piece.release();
             }
         }

@@ -122,7 +122,7 @@ class MonitorCommandsTest {
         var session =
                 new Session(1, new DiscardingConnection("here"), new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0);
         monitors.add(session);
-        session.disconnected();
-        assertFalse(monitors.any());
+        session.runDisconnectTasks();
+        assertFalse(monitors.hasMonitors());
     }
 }

@@ -51,7 +51,7 @@ class PausesTest {
     void clientContinuesIfTheSlowCommandHasJustBecomeOverdue() {
         var awaited = dispatch.longCommands().begin(true);
 
-        assertFalse(waitsAfter(awaited::overdue));
+        assertFalse(waitsAfter(awaited::markOverdue));
     }
 
     @Test
@@ -90,7 +90,7 @@ class PausesTest {
 
         void heldBack(Call call) {
             meanwhile.run();
-            throw Route.LATER;
+            throw Route.RETRY_LATER;
         }
     }
 }

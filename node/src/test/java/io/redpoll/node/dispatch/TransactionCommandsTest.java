@@ -337,7 +337,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void selectWithinATransaction() {
+    void selectWorksWithinATransaction() {
         transcript("""
                 > MULTI
                 < +OK
@@ -359,7 +359,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void flushWithinATransaction() {
+    void flushWorksWithinATransaction() {
         transcript("""
                 > MULTI
                 < +OK

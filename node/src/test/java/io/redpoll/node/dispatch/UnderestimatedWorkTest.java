@@ -115,7 +115,7 @@ class UnderestimatedWorkTest {
         List.of("MULTI", "SLOW k 0", "SLOW k 0", "EXEC").forEach(client::ask);
 
         assertTrue(wasKnown.getLast());
-        assertFalse(dispatch.longCommands().any());
+        assertFalse(dispatch.longCommands().isAnyRunning());
     }
 
     @Test
@@ -173,22 +173,22 @@ class UnderestimatedWorkTest {
     @Test
     void commandOfAMigrationHoldsBackOnlyItsReaders() throws Exception {
         try (var client = dispatch.internalClients().open()) {
-            client.text().array(3);
-            List.of("SLOW", "k", "1000000").forEach(client.text()::bulk);
+            client.commandBuffer().array(3);
+            List.of("SLOW", "k", "1000000").forEach(client.commandBuffer()::bulk);
             client.run(0);
         }
 
         assertEquals(List.of(true), wasKnown);
-        assertFalse(dispatch.longCommands().any());
+        assertFalse(dispatch.longCommands().isAnyRunning());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"SLOW k 1000000", "SLOW k 0, SLOW k 0"})
-    void recordHoldsBackOnlyItsReaders(String commands) {
+    void replayedRecordDelaysOnlyReadersOfItsKeys(String commands) {
         apply(commands.split(", ", -1));
 
         assertTrue(wasKnown.getLast());
-        assertFalse(dispatch.longCommands().any());
+        assertFalse(dispatch.longCommands().isAnyRunning());
         assertEquals("$-1", loop.client(dispatch).ask("GET k"));
     }
 
@@ -201,7 +201,7 @@ class UnderestimatedWorkTest {
                 "XCLAIM s g c 0 MANY",
                 "XREAD STREAMS KEYS MANY"
             })
-    void lookupsBehindAWideEntryCount(String command) {
+    void lookupsAfterAWideStreamEntryHandOffTheLoop(String command) {
         var client = loop.client(dispatch);
         client.ask("XADD s 1-1" + " a b".repeat(5_000));
         client.ask("XSETID s 3-3");
@@ -216,7 +216,7 @@ class UnderestimatedWorkTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"XREAD BLOCK 0", "XREADGROUP GROUP g c COUNT 1 BLOCK 0"})
-    void lookupsOfABlockedReaderBehindAWideEntryCount(String command) {
+    void blockedReadAfterAWideStreamEntryCountsAsSlow(String command) {
         apply("XADD s 1-1" + " a b".repeat(5_000), "XGROUP CREATE s g 1-1");
         var reader = loop.client(dispatch);
         reader.ask(command + " STREAMS" + " s".repeat(500) + (command.contains("GROUP") ? " >" : " 1-1").repeat(500));
@@ -246,7 +246,7 @@ class UnderestimatedWorkTest {
 
     @ParameterizedTest
     @CsvSource({"PFMERGE k, +OK", "PFADD k MANY, :0"})
-    void searchInALongSparseSketchMovesToAWorker(String command, String reply) {
+    void searchInALongSparseHyperLogLogMovesToAWorker(String command, String reply) {
         var many = IntStream.range(0, 1200).mapToObj(Integer::toString).collect(Collectors.joining(" "));
         apply("PFADD k " + many);
         var client = loop.client(dispatch);
@@ -275,7 +275,7 @@ class UnderestimatedWorkTest {
         assertTrue(beginSnapshot().run());
 
         assertEquals(List.of(true), wasKnown);
-        assertFalse(dispatch.longCommands().any());
+        assertFalse(dispatch.longCommands().isAnyRunning());
     }
 
     @Test
@@ -286,7 +286,7 @@ class UnderestimatedWorkTest {
         apply("SET k v");
 
         assertEquals(List.of(true), wasKnown);
-        assertFalse(dispatch.longCommands().any());
+        assertFalse(dispatch.longCommands().isAnyRunning());
         assertTrue(snapshot.run());
     }
 
@@ -327,7 +327,7 @@ class UnderestimatedWorkTest {
             return !consumer.session.isWaiting() || consumer.session.waiting() instanceof KeyWait;
         });
         assertEquals("", consumer.takeReplies());
-        Await.until("its locks are free", () -> !dispatch.longCommands().any());
+        Await.until("its locks are free", () -> !dispatch.longCommands().isAnyRunning());
 
         producer.ask("RPUSH jobs job");
         assertEquals("$3\r\njob", consumer.awaitReply());
@@ -456,7 +456,7 @@ class UnderestimatedWorkTest {
             client.allowWorkers();
             assertEquals("", client.ask(command));
 
-            script.overdue();
+            script.markOverdue();
 
             assertTrue(client.awaitReply().startsWith("-BUSY"));
         } finally {
@@ -497,7 +497,7 @@ class UnderestimatedWorkTest {
     @Test
     void shortLockIsNotMistakenForThatOfAnOverdueScript() {
         var script = dispatch.longCommands().begin(false);
-        script.overdue();
+        script.markOverdue();
         var client = loop.client(dispatch);
         int slot = Slice.of("k").slot();
 
@@ -559,7 +559,7 @@ class UnderestimatedWorkTest {
             private void note(Slice key) {
                 copyingThreads.add(Thread.currentThread());
                 wasKnown.add(keyspace.locks().isHeldForLong(key.slot())
-                        && dispatch.longCommands().any());
+                        && dispatch.longCommands().isAnyRunning());
             }
         };
         return keyspace.beginSnapshot(sink, () -> {});
@@ -579,7 +579,7 @@ class UnderestimatedWorkTest {
                 .by(this::slowWait);
 
         void slowWait(Call call) {
-            call.control().await(call, new AwaitedKeys(1, 1, Type.STRING, 0, false, null, (retry, _) -> {
+            call.control().blockOnKeys(call, new AwaitedKeys(1, 1, Type.STRING, 0, false, null, (retry, _) -> {
                 work(BlockedClientWaker.ON_LOOP_NS_MAX / BlockedClientWaker.ON_LOOP_CLIENTS_MIN);
                 retry.reply().bulk(Thread.currentThread().getName());
                 return true;
@@ -594,7 +594,7 @@ class UnderestimatedWorkTest {
         }
 
         void slow(Call call) {
-            call.expect(call.longAt(2));
+            call.expectWork(call.longAt(2));
             work(LoopLimits.TRANSACTION_NS_MAX);
             wasKnown.add(keyspace.locks().isHeldForLong(call.at(1).slot()));
             call.reply().ok();

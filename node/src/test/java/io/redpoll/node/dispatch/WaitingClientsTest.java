@@ -106,7 +106,7 @@ class WaitingClientsTest {
         var waits = dispatch.keyWaits();
 
         for (int i = 0; i < 3; i++) {
-            waits.queues(0).forEach(waits::retrySoon);
+            waits.queuesOfDb(0).forEach(waits::retrySoon);
             waits.retryAll(0);
         }
 
@@ -178,7 +178,7 @@ class WaitingClientsTest {
 
         Objects.requireNonNull(client.session.waiting()).cancel();
 
-        assertTrue(dispatch.longCommands().any());
+        assertTrue(dispatch.longCommands().isAnyRunning());
         assertFalse(dispatch.keyWaits().isActive());
         isFound.complete(true);
     }
@@ -206,8 +206,8 @@ class WaitingClientsTest {
                 .by(this::heldWait);
 
         void heldWait(Call call) {
-            call.control().await(call, new AwaitedKeys(1, 1, Type.STRING, 0, false, null, (retry, _) -> {
-                retry.expect(Long.MAX_VALUE);
+            call.control().blockOnKeys(call, new AwaitedKeys(1, 1, Type.STRING, 0, false, null, (retry, _) -> {
+                retry.expectWork(Long.MAX_VALUE);
                 isServing.complete(true);
                 Await.until("the test continues", isFound::isDone);
                 retry.reply().ok();
@@ -223,7 +223,7 @@ class WaitingClientsTest {
 
         void retryWait(Call call) {
             call.control()
-                    .await(
+                    .blockOnKeys(
                             call,
                             new AwaitedKeys(
                                     1, 1, Type.STRING, 0, false, () -> -retries.incrementAndGet(), (_, _) -> false));

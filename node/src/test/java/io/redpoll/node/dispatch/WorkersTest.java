@@ -197,7 +197,7 @@ class WorkersTest {
     @Test
     @Timeout(60)
     @Rotates
-    void aHashMayHaveManyExpiredFields() throws IOException {
+    void readsSkipManyExpiredHashFields() throws IOException {
         peer.ask("DEBUG SET-ACTIVE-EXPIRE 0");
         var fields = IntStream.range(0, 10_000).mapToObj(Integer::toString).toList();
         peer.ask("HSET hash left v");

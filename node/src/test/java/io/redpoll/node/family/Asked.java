@@ -66,7 +66,7 @@ final class Asked {
         var call = new Call(nobody(DispatchControl.class), keyspace.openAccess(), session, command);
         call.begin(session, command, requests, 0);
         try {
-            if (!command.accepts(call.count())) {
+            if (!command.acceptsArgumentCount(call.count())) {
                 throw CommandException.wrongNumberOfArguments(command.name);
             }
             command.handler.run(call);

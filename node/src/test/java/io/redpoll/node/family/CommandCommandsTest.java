@@ -25,10 +25,10 @@ class CommandCommandsTest {
         final Command get =
                 reads("get key", FAST).does("Gets.").since("1.0.0", "O(1)").by(call -> {});
         final Command mset = writes("mset key value [key value ...]", GROWS)
-                .access(KeyAccess.REPLACES)
+                .keyAccess(KeyAccess.REPLACES)
                 .by(call -> {});
         final Command rename = writes("rename key newkey:key")
-                .access(KeyAccess.TAKES, KeyAccess.REPLACES)
+                .keyAccess(KeyAccess.TAKES, KeyAccess.REPLACES)
                 .by(call -> {});
         final Command zunion = reads("zunion numkeys key [key ...] [WEIGHTS weight:integer [weight:integer ...]]")
                 .does("Unites.")

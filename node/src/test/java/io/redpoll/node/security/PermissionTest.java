@@ -98,7 +98,7 @@ class PermissionTest {
     void commandIsRefusedWithoutItsKeys(Form form) throws IOException {
         admin.ask("ACL SETUSER limited +@all resetkeys");
         var digest = admin.ask("DEBUG DIGEST");
-        for (var command : TABLE.all()) {
+        for (var command : TABLE.allCommands()) {
             var call = command.hasKeys() && isFor(command, form) ? callWithKeys(command) : null;
             if (call == null) {
                 continue;
@@ -117,7 +117,7 @@ class PermissionTest {
     @EnumSource(Form.class)
     void commandIsRefusedWithoutPermissionToRunIt(Form form) throws IOException {
         var digest = admin.ask("DEBUG DIGEST");
-        for (var command : TABLE.all()) {
+        for (var command : TABLE.allCommands()) {
             if (!isFor(command, form) || command.hasSubcommands() || command.has(Flag.NO_AUTH)) {
                 continue;
             }
@@ -153,7 +153,7 @@ class PermissionTest {
             var call = call(command);
             command.findKeys(new Words(call), positions);
             for (int key = 0; key < positions.count(); key++) {
-                if (positions.access(key) != KeyAccess.NAMES) {
+                if (positions.accessOf(key) != KeyAccess.NAMES) {
                     return call;
                 }
             }
@@ -163,7 +163,7 @@ class PermissionTest {
 
     private List<byte[]> call(Command command) {
         var call = calls.of(command);
-        while (!command.accepts(call.size())
+        while (!command.acceptsArgumentCount(call.size())
                 || call.size() > CALL_WORDS_MAX
                 || !text(call).startsWith(command.name.replace('|', ' '))
                 || RespCommands.encodeWords(call).length > CALL_BYTES_MAX) {

@@ -47,7 +47,7 @@ class ClientConnectionTest {
         public void cancel() {}
 
         @Override
-        public boolean needsOpenInput() {
+        public boolean endsOnHalfClose() {
             return true;
         }
     };
@@ -69,7 +69,7 @@ class ClientConnectionTest {
                 throw new IllegalStateException("a fault in Redpoll");
             }
             if (holdsBack != null) {
-                session.await(holdsBack);
+                session.beginWait(holdsBack);
                 return 0;
             }
             ran.add(session);
@@ -85,7 +85,7 @@ class ClientConnectionTest {
         }
 
         @Override
-        public void closed(Session session) {}
+        public void onSessionClosed(Session session) {}
     };
 
     private record Limits(int clientsMax) implements ServerLimits {
@@ -188,7 +188,7 @@ class ClientConnectionTest {
         var channel = connect(ServerLimits.DEFAULT);
         var connection = channel.pipeline().get(ClientConnection.class);
         channel.writeInbound(request());
-        ran.getFirst().await(() -> {});
+        ran.getFirst().beginWait(() -> {});
 
         channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
         channel.runPendingTasks();
@@ -206,7 +206,7 @@ class ClientConnectionTest {
         var connection = channel.pipeline().get(ClientConnection.class);
         channel.writeInbound(request());
         var session = ran.getFirst();
-        session.await(BLOCKED);
+        session.beginWait(BLOCKED);
         channel.writeInbound(request());
         connection.checkLimits();
         assertFalse(channel.config().isAutoRead());
@@ -282,7 +282,7 @@ class ClientConnectionTest {
         var channel = connect(ServerLimits.DEFAULT);
         var connection = channel.pipeline().get(ClientConnection.class);
         channel.writeInbound(request());
-        ran.getFirst().await(() -> {});
+        ran.getFirst().beginWait(() -> {});
         channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
         channel.runPendingTasks();
         channel.write(request());
@@ -310,7 +310,7 @@ class ClientConnectionTest {
         var channel = connect(new Limits(1));
         channel.pipeline().fireChannelRead(request());
         var session = ran.getFirst();
-        session.await(() -> {});
+        session.beginWait(() -> {});
         channel.close().syncUninterruptibly();
         session.connection().execute(() -> {
             session.reply().ok();
@@ -325,7 +325,7 @@ class ClientConnectionTest {
         var channel = connect(new Limits(1));
         channel.pipeline().fireChannelRead(request());
         var session = ran.getFirst();
-        session.await(() -> {});
+        session.beginWait(() -> {});
         channel.pipeline().fireChannelRead(request());
         session.connection().closeAfterCommand();
         channel.runPendingTasks();
@@ -357,7 +357,7 @@ class ClientConnectionTest {
         var channel = connect(new Limits(1));
         channel.pipeline().fireChannelRead(request());
         var session = ran.getFirst();
-        session.await(() -> {});
+        session.beginWait(() -> {});
         elapsedNs += TimeUnit.SECONDS.toNanos(IDLE_SECONDS + 1);
         session.wake();
         channel.runPendingTasks();
@@ -371,7 +371,7 @@ class ClientConnectionTest {
         var channel = connect(new Limits(1));
         channel.pipeline().fireChannelRead(request());
         var session = ran.getFirst();
-        session.await(() -> {});
+        session.beginWait(() -> {});
         channel.pipeline().fireChannelRead(request());
         isFaulty = true;
         session.wake();
@@ -389,12 +389,12 @@ class ClientConnectionTest {
     void buffersThatWaitForTheEndOfATurnAreLimited() {
         var gate = new ReplyGate() {
             @Override
-            public @Nullable Condition condition(Session session) {
+            public @Nullable Condition sendConditionFor(Session session) {
                 return null;
             }
 
             @Override
-            public boolean followsStream(Session session) {
+            public boolean repliesAfterReplicationSend(Session session) {
                 return true;
             }
         };

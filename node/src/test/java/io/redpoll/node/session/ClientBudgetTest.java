@@ -73,58 +73,59 @@ class ClientBudgetTest {
     }
 
     @Test
-    void clientThatHoldsMostIsRefused() {
+    void clientThatUsesMostMemoryIsRefused() {
         var greedy = client("greedy");
-        greedy.hold(900);
-        client("other").hold(50);
+        greedy.chargeHeap(900);
+        client("other").chargeHeap(50);
         assertSame(
-                CommandException.CLIENT_HOLDS_TOO_MUCH, assertThrows(CommandException.class, () -> greedy.hold(100)));
-        assertEquals(900, greedy.heldBytes());
+                CommandException.CLIENT_HOLDS_TOO_MUCH_MEMORY,
+                assertThrows(CommandException.class, () -> greedy.chargeHeap(100)));
+        assertEquals(900, greedy.chargedHeapBytes());
         assertEquals(List.of(), closed);
     }
 
     @Test
-    void clientThatHoldsMostIsClosedForAnother() {
+    void clientThatUsesMostMemoryIsClosedToMakeRoom() {
         var greedy = client("greedy");
         var other = client("other");
-        greedy.hold(900);
-        client("third").hold(50);
-        other.hold(100);
-        other.hold(200);
+        greedy.chargeHeap(900);
+        client("third").chargeHeap(50);
+        other.chargeHeap(100);
+        other.chargeHeap(200);
 
         assertEquals(List.of("greedy"), closed);
         greedy.releaseHeap();
-        other.hold(600);
-        assertThrows(CommandException.class, () -> other.hold(100));
+        other.chargeHeap(600);
+        assertThrows(CommandException.class, () -> other.chargeHeap(100));
     }
 
     @Test
     void memoryOfClosingClientsStillCounts() {
         var other = client("other");
-        client("first").hold(1000);
-        client("second").hold(150);
+        client("first").chargeHeap(1000);
+        client("second").chargeHeap(150);
         assertEquals(List.of("first"), closed);
-        assertThrows(CommandException.class, () -> other.hold(101));
+        assertThrows(CommandException.class, () -> other.chargeHeap(101));
         assertEquals(List.of("first"), closed);
     }
 
     @Test
     void disconnectedClientHoldsNothing() {
         var gone = client("gone");
-        gone.hold(1000);
+        gone.chargeHeap(1000);
         gone.releaseHeap();
-        gone.hold(-1000);
-        client("other").hold(1000);
+        gone.chargeHeap(-1000);
+        client("other").chargeHeap(1000);
         assertEquals(List.of(), closed);
     }
 
     @Test
     void replyIsRefusedBeforeItTakesMoreThanConfigured() {
         var client = client("client");
-        assertTrue(sessions.budget().takesReply(client, CONFIGURED_BYTES_MAX / 2));
-        assertFalse(sessions.budget().takesReply(client, CONFIGURED_BYTES_MAX + 1));
-        client.options().noEvict(true);
-        assertTrue(sessions.budget().takesReply(client, CONFIGURED_BYTES_MAX + 1));
+        assertTrue(sessions.budget().tryMakeRoomForReply(client, CONFIGURED_BYTES_MAX / 2));
+        assertFalse(sessions.budget().tryMakeRoomForReply(client, CONFIGURED_BYTES_MAX + 1));
+        client.options().setNoEvict(true);
+        assertTrue(sessions.budget().tryMakeRoomForReply(client, CONFIGURED_BYTES_MAX + 1));
     }
 
     /// After SYNC a client can still send requests. Its output has a separate limit, but its input has none.
@@ -134,7 +135,7 @@ class ClientBudgetTest {
         var replica = client("replica");
         replica.becomeReplica();
         received.put("replica", 4 * CONFIGURED_BYTES_MAX);
-        sessions.budget().takesReply(client("client"), CONFIGURED_BYTES_MAX + 1);
+        sessions.budget().tryMakeRoomForReply(client("client"), CONFIGURED_BYTES_MAX + 1);
         assertEquals(List.of("replica"), closed);
     }
 
@@ -161,7 +162,7 @@ class ClientBudgetTest {
         assertEquals(0, session.mailbox().waitingBytes());
     }
 
-    private record LongMessage(Mailbox.SharedBytes shared, AtomicInteger copies) implements Mailbox.PushMessage {
+    private record LongMessage(Mailbox.SharedBytes sharedBytes, AtomicInteger copies) implements Mailbox.PushMessage {
         @Override
         public int bytes() {
             return 2 << 20;
@@ -178,12 +179,12 @@ class ClientBudgetTest {
     void exhaustedHeapClosesTheLargestOfManyClients() {
         isHeapExhausted = true;
         IntStream.range(0, 1_000).forEach(_ -> client("idle"));
-        sessions.budget().enforce();
+        sessions.budget().enforceLimits();
         assertEquals(List.of(), closed);
 
         received.put("busy", 10L);
         IntStream.range(0, 600).forEach(_ -> client("busy"));
-        sessions.budget().enforce();
+        sessions.budget().enforceLimits();
 
         assertEquals(Collections.nCopies(200, "busy"), closed);
     }

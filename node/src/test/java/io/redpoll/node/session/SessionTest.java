@@ -31,13 +31,13 @@ class SessionTest {
         session.onDisconnect("monitor", () -> ended.add("monitor"));
         session.onDisconnect("subscriber", () -> ended.add("subscriber"));
         session.onDisconnect("monitor", () -> ended.add("monitor again"));
-        session.disconnected();
+        session.runDisconnectTasks();
         assertEquals(List.of("monitor again", "subscriber"), ended);
     }
 
     /// A command that changes data cannot be ended in the middle of its reply.
     @Test
-    void aReplyThatTheClientCannotGetTakesNoMemory() {
+    void replyAboveTheClientsLimitTakesNoMemory() {
         var reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         var session = limitedSession(reply);
         reply.ok();
@@ -105,7 +105,7 @@ class SessionTest {
         var reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         Session.withoutClient(Caller.REPLAY, DiscardingConnection.INSTANCE, reply)
                 .replyLimit()
-                .discardReplies();
+                .discardAllLargeReplies();
 
         reply.bulk(Slice.of(new byte[2 << 20]));
 
@@ -116,7 +116,7 @@ class SessionTest {
     void droppedReplyReservesNoMemory() {
         var reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         var session = Session.withoutClient(Caller.REPLAY, DiscardingConnection.INSTANCE, reply);
-        session.replyLimit().discardReplies();
+        session.replyLimit().discardAllLargeReplies();
 
         session.replyLimit().reserve(2 << 20);
 

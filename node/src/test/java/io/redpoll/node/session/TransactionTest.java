@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class TransactionTest {
     /// Growing must be rare, because it may copy the whole queue.
     @Test
-    void aLargeQueueRarelyGrows() {
+    void aLargeQueueIsRarelyReallocated() {
         var pool = ByteBufAllocator.DEFAULT;
         var session = new Session(1, new DiscardingConnection("here"), new RespWriter(pool), 0);
         var transaction = new Transaction(session);

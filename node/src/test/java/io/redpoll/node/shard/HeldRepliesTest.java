@@ -17,7 +17,7 @@ class HeldRepliesTest {
         var held = new HeldReplies((_, _) -> isSafe.get());
         IntStream.range(0, 100).forEach(i -> {
             var reply = held.reply(1, i, 0);
-            reply.whenMet(new ReplyGate.Waiter() {
+            reply.notifyWhenMet(new ReplyGate.Waiter() {
                 @Override
                 public void conditionMet() {
                     sent.add(i);

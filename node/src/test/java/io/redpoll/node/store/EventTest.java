@@ -20,17 +20,17 @@ final class EventTest {
         store.access.setReportsChanges(true);
         store.access.setListener(new KeyChangeListener() {
             @Override
-            public void changed(int database, Slice key, Event event) {
+            public void onChanged(int database, Slice key, Event event) {
                 heard.add(event.wireName + " " + key);
             }
 
             @Override
-            public void onEvent(int database, Slice key, Event event) {
+            public void onAdditionalEvent(int database, Slice key, Event event) {
                 heard.add("(" + event.wireName + " " + key + ")");
             }
 
             @Override
-            public void removed(int database, Slice key, Removal why) {
+            public void beforeRemoval(int database, Slice key, Removal why) {
                 heard.add("[" + why + " " + key + "]");
             }
 

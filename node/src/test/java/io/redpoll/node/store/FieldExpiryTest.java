@@ -32,18 +32,18 @@ class FieldExpiryTest {
     void registerListener() {
         store.access.setListener(new KeyChangeListener() {
             @Override
-            public void changed(int database, Slice key, Event event) {}
+            public void onChanged(int database, Slice key, Event event) {}
 
             @Override
-            public void onEvent(int database, Slice key, Event event) {}
+            public void onAdditionalEvent(int database, Slice key, Event event) {}
 
             @Override
-            public void removed(int database, Slice key, Removal why) {
+            public void beforeRemoval(int database, Slice key, Removal why) {
                 expired.add(why + " " + key);
             }
 
             @Override
-            public void removingMany() {
+            public void beforeSlowExpiryWork() {
                 manyTold++;
             }
 

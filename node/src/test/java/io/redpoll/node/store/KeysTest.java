@@ -147,17 +147,17 @@ class KeysTest {
         var heard = new ArrayList<String>();
         store.access.setListener(new KeyChangeListener() {
             @Override
-            public void changed(int database, Slice key, Event event) {
+            public void onChanged(int database, Slice key, Event event) {
                 heard.add(event.wireName + " " + key);
             }
 
             @Override
-            public void onEvent(int database, Slice key, Event event) {
+            public void onAdditionalEvent(int database, Slice key, Event event) {
                 heard.add("(" + event.wireName + " " + key + ")");
             }
 
             @Override
-            public void removed(int database, Slice key, Removal why) {
+            public void beforeRemoval(int database, Slice key, Removal why) {
                 heard.add(why + " " + key);
             }
 

@@ -147,13 +147,13 @@ class KeyspaceTest {
         var removed = new ArrayList<String>();
         store.access.setListener(new KeyChangeListener() {
             @Override
-            public void changed(int database, Slice key, Event event) {}
+            public void onChanged(int database, Slice key, Event event) {}
 
             @Override
-            public void onEvent(int database, Slice key, Event event) {}
+            public void onAdditionalEvent(int database, Slice key, Event event) {}
 
             @Override
-            public void removed(int database, Slice key, Removal why) {
+            public void beforeRemoval(int database, Slice key, Removal why) {
                 assertEquals(Removal.EXPIRED, why);
                 removed.add(database + TestStore.text(key));
             }

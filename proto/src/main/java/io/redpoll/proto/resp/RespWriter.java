@@ -48,10 +48,11 @@ public final class RespWriter {
         /// output, discard these bytes with [RespWriter#truncate(int)].
         ///
         /// @param bytes the minimum size that the buffer will have
-        void grows(long bytes);
+        void beforeGrowth(long bytes);
 
-        /// Like [#grows(long)], before a long string. If this returns true, the string is not written at all.
-        default boolean discards(long bytes) {
+        /// Like [#beforeGrowth(long)], before a long string. If this returns true, the string is not written
+        /// at all.
+        default boolean shouldDiscardString(long bytes) {
             return false;
         }
     }
@@ -544,7 +545,7 @@ public final class RespWriter {
     }
 
     private boolean shouldDiscard(long bytes) {
-        return bytes > UNCHECKED_BYTES_MAX && growthCheck != null && growthCheck.discards(size() + bytes);
+        return bytes > UNCHECKED_BYTES_MAX && growthCheck != null && growthCheck.shouldDiscardString(size() + bytes);
     }
 
     private void ensureWritable(long bytes) {
@@ -555,7 +556,7 @@ public final class RespWriter {
 
     private void grow(long bytes) {
         if (size() + bytes > UNCHECKED_BYTES_MAX && growthCheck != null) {
-            growthCheck.grows(size() + bytes);
+            growthCheck.beforeGrowth(size() + bytes);
             if (limitAddress - writeAddress >= bytes) {
                 return; // the check has removed bytes
             }

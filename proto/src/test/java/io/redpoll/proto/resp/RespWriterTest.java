@@ -201,10 +201,10 @@ class RespWriterTest {
         limited.ok();
         limited.setGrowthCheck(new RespWriter.GrowthCheck() {
             @Override
-            public void grows(long bytes) {}
+            public void beforeGrowth(long bytes) {}
 
             @Override
-            public boolean discards(long bytes) {
+            public boolean shouldDiscardString(long bytes) {
                 return true;
             }
         });

@@ -36,9 +36,10 @@ final class DeferredWork {
     ///
     /// @throws CommandException if there is too much [BackgroundWork]
     static void reply(Call call, Work work) {
-        var task = BackgroundWork.begin(REQUEST_BYTES + (long) ARGUMENT_BYTES * call.count() + 2 * call.bytesFrom(0));
+        var task = BackgroundWork.begin(
+                REQUEST_BYTES + (long) ARGUMENT_BYTES * call.count() + 2 * call.argumentBytesFrom(0));
         var session = call.session();
-        session.await(() -> {});
+        session.beginWait(() -> {});
         Thread.ofVirtual().name("for client " + session.id()).start(() -> {
             Consumer<RespWriter> reply;
             try {
@@ -59,7 +60,7 @@ final class DeferredWork {
         try {
             return work.run();
         } catch (CommandException refused) {
-            return reply -> reply.error(refused.wire());
+            return reply -> reply.error(refused.wireBytes());
         } catch (StatusRuntimeException unanswered) {
             var text = "ERR " + unanswered.getStatus().getCode() + " from the sentinel that leads the group";
             return reply -> reply.error(text);
@@ -70,7 +71,7 @@ final class DeferredWork {
             return reply -> reply.error(text);
         } catch (RuntimeException bug) {
             LOG.log(Level.SEVERE, "Internal error in a command", bug);
-            return reply -> reply.error(CommandException.INTERNAL.wire());
+            return reply -> reply.error(CommandException.INTERNAL.wireBytes());
         }
     }
 }

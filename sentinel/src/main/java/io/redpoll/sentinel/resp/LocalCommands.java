@@ -78,7 +78,7 @@ final class LocalCommands implements Family {
     }
 
     private void set(Call call) {
-        call.secretFrom(4);
+        call.markSecretFrom(4);
         var changes = changes(call);
         DeferredWork.reply(call, () -> {
             apply(changes);

@@ -38,7 +38,7 @@ record MasterOptions(Settings settings, Map<Script, String> scripts, Map<String,
             }
             var value = call.at(next + 1).toString();
             if (setting.equals(Optional.of(MasterSetting.AUTH_PASS))) {
-                call.secret(next + 1);
+                call.markSecret(next + 1);
                 value = LosslessUtf8.decode(call.at(next + 1).toBytes());
             }
             if (setting.isPresent() && !setting.get().setIfValid(settings, value)) {

@@ -69,9 +69,9 @@ final class ProcessCommands implements Family {
     /// once.
     void shutdown(Call call) {
         if (ShutdownOptions.of(call).abort()) {
-            throw CommandException.NO_SHUTDOWN;
+            throw CommandException.NO_SHUTDOWN_IN_PROGRESS;
         }
-        call.session().await(() -> {});
+        call.session().beginWait(() -> {});
         shutdown.run();
     }
 }

@@ -1,6 +1,6 @@
 package io.redpoll.sentinel.resp;
 
-import static io.redpoll.node.command.Command.holds;
+import static io.redpoll.node.command.Command.holdsSubcommands;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 
@@ -73,10 +73,10 @@ public final class SentinelCommands implements Family {
         return Group.SENTINEL;
     }
 
-    final Command sentinel = holds("sentinel")
+    final Command sentinel = holdsSubcommands("sentinel")
             .does("Commands for monitored masters and their sentinels.")
             .since("2.8.4", "Depends on the subcommand")
-            .only();
+            .asContainer();
 
     final Command masters = runs("sentinel|masters", ADMIN)
             .does("Describes every monitored master.")

@@ -70,13 +70,13 @@ final class SentinelRunner implements Runner, DispatchControl {
         int done = 0;
         while (done < requests.count() && !session.isWaiting() && !session.isClosing()) {
             var command = finder.find(requests, done);
-            if (turnLimit.holdsBack(session, command)) {
+            if (turnLimit.deferIfOverLimit(session, command)) {
                 break;
             }
             run(session, command, requests, done);
             done++;
             long endedNs = System.nanoTime();
-            turnLimit.count(session, command, endedNs - lastNs);
+            turnLimit.recordElapsedTime(session, command, endedNs - lastNs);
             lastNs = endedNs;
             if (session.reply().size() > BATCH_REPLY_BYTES_MAX || endedNs - beganNs > BATCH_NS_MAX) {
                 break;
@@ -90,11 +90,11 @@ final class SentinelRunner implements Runner, DispatchControl {
         int mark = reply.size();
         session.info().countCommand(command.name);
         var next = begin(session, command, requests, request);
-        if (command == Command.UNKNOWN && HttpRequestGuard.refuse(next.at(0), session)) {
+        if (command == Command.UNKNOWN && HttpRequestGuard.closeIfHttp(next.at(0), session)) {
             return;
         }
         try {
-            var refused = Admission.check(next, state);
+            var refused = Admission.checkClientCommand(next, state);
             if (refused != null) {
                 throw refused;
             }
@@ -105,12 +105,12 @@ final class SentinelRunner implements Runner, DispatchControl {
             }
         } catch (CommandException error) {
             reply.truncate(mark);
-            reply.error(error.wire());
+            reply.error(error.wireBytes());
         } catch (OffloadException tooSlow) {
             reply.truncate(mark);
             reply.error("ERR this command takes too long for a sentinel");
         }
-        session.muteFrom(mark, Admission.repliesByPush(command));
+        session.applyReplyMode(mark, Admission.repliesByPush(command));
     }
 
     /// Pub/Sub commands are exempt, because clients subscribe to all their channels at once after a reconnect.
@@ -131,7 +131,7 @@ final class SentinelRunner implements Runner, DispatchControl {
             bytes += length;
         }
         if (bytes > REQUEST_BYTES_MAX) {
-            throw CommandException.TEXTS_TOO_LONG;
+            throw CommandException.ARGUMENTS_TOO_LONG_IN_TOTAL;
         }
     }
 
@@ -142,7 +142,7 @@ final class SentinelRunner implements Runner, DispatchControl {
         } catch (BufferTooLongException tooLong) {
             throw CommandException.REPLY_TOO_LONG;
         } catch (TextTooLongException tooLong) {
-            throw CommandException.TEXT_TOO_LONG;
+            throw CommandException.ARGUMENT_TOO_LONG;
         } finally {
             call.session().replyLimit().endReply(mark);
             call.memory().release();
@@ -172,16 +172,16 @@ final class SentinelRunner implements Runner, DispatchControl {
     }
 
     @Override
-    public void closed(Session session) {}
+    public void onSessionClosed(Session session) {}
 
     @Override
-    public void runQueued(Session session) {
+    public void runTransaction(Session session) {
         throw CommandException.EXEC_WITHOUT_MULTI;
     }
 
     /// Called by RESET; there are no transactions here.
     @Override
-    public void discard(Session session) {}
+    public void discardTransaction(Session session) {}
 
     @Override
     public void watch(Session session, Slice key) {}
@@ -190,18 +190,18 @@ final class SentinelRunner implements Runner, DispatchControl {
     public void unwatch(Session session) {}
 
     @Override
-    public void await(Call call, AwaitedKeys awaited) {
+    public void blockOnKeys(Call call, AwaitedKeys awaited) {
         throw new IllegalStateException("a command cannot wait on a server without data");
     }
 
     @Override
-    public void exchange(int one, int other) {}
+    public void swapDatabases(int one, int other) {}
 
     @Override
     public void flush(int database) {}
 
     @Override
-    public void changed() {}
+    public void markNonKeyChange() {}
 
     @Override
     public void runScript(Call call, ScriptCalls.Bounds bounds, Consumer<ScriptCalls> script) {}

@@ -448,12 +448,12 @@ final class PsyncLink implements MasterLink {
             heardAtNs = data.time().nowNs();
             throttle.await(read);
             buffer.add(part, read);
-            long openBefore = client.openBytes();
+            long openBefore = client.openTransactionBytes();
             long done = applyBuffer();
             buffer.drop((int) done);
             data.keyspace().afterReplicatedWrite();
-            position = position.after(openBefore + done - client.openBytes(), client.database());
-            if (client.takeAcknowledgementWanted()) {
+            position = position.after(openBefore + done - client.openTransactionBytes(), client.database());
+            if (client.takeAckRequest()) {
                 sendAcknowledgement(connection);
             }
         }
@@ -461,7 +461,8 @@ final class PsyncLink implements MasterLink {
 
     /// Runs the complete commands, and returns their size.
     private long applyBuffer() throws InterruptedException {
-        LoadLimit.requireReplicaRoom(2 * client.openBytes()); // EXEC copies them to its record and to the journal
+        LoadLimit.requireReplicaRoom(
+                2 * client.openTransactionBytes()); // EXEC copies them to its record and to the journal
         var limit = data.keyspace().loadLimit();
         limit.beginReplication();
         try {

@@ -69,7 +69,7 @@ final class PsyncReplica implements Replica {
         this.owner = owner;
         this.heardAtNs = owner.time().nowNs();
         this.session = session;
-        this.introduction = session.introduction();
+        this.introduction = session.replicaIntroduction();
         this.speaksPsync = speaksPsync;
         this.thread = Thread.ofPlatform()
                 .name("sync " + host() + ":" + port())
@@ -173,7 +173,7 @@ final class PsyncReplica implements Replica {
         if (version == RdbVersion.AUTO && introduction.isValkey9()) {
             version = RdbVersion.VALKEY_9;
         }
-        var contents = new Saver.Contents(!introduction.leavesOutKeys(), !introduction.leavesOutFunctions(), version);
+        var contents = new Saver.Contents(!introduction.excludesKeys(), !introduction.excludesFunctions(), version);
         boolean needsStream = speaksPsync || !introduction.wantsOnlySnapshot();
         var written = owner.saver().write(contents, needsStream ? this::join : () -> {}, this::onSnapshotProgress);
         if (written == null) {

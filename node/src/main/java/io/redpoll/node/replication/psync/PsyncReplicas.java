@@ -103,7 +103,8 @@ public final class PsyncReplicas implements AutoCloseable {
                 Long.toString(offset),
                 Long.toString(current.end() - offset + 1)
             });
-            replica.continueStream("+CONTINUE" + (session.introduction().acceptsNewId() ? " " + id : "") + "\r\n");
+            replica.continueStream(
+                    "+CONTINUE" + (session.replicaIntroduction().acceptsNewReplicationId() ? " " + id : "") + "\r\n");
             return;
         }
         if (!id.equals("?")) {
@@ -119,7 +120,7 @@ public final class PsyncReplicas implements AutoCloseable {
             throw CommandException.error(ConnectedReplicas.TOO_MANY);
         }
         // A reply about data may have to wait for replicas or the disk, and the stream cannot wait behind it.
-        if (session.dependencies().hasReplyAboutData()
+        if (session.replyDependencies().hasDataDependentReply()
                 || session.reply().size() + session.connection().outputBytes() > PENDING_BYTES_MAX) {
             throw CommandException.error("SYNC and PSYNC are invalid with pending output");
         }

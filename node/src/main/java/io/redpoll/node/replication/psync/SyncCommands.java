@@ -79,7 +79,9 @@ public final class SyncCommands implements Family {
             return;
         }
         if (call.count() > 3 && call.at(3).is("failover")) {
-            throw masterState.isMaster() ? CommandException.FAILOVER_TO_MASTER : CommandException.FAILOVER_OF_OTHER;
+            throw masterState.isMaster()
+                    ? CommandException.FAILOVER_SENT_TO_MASTER
+                    : CommandException.FAILOVER_REPLID_MISMATCH;
         }
         requireLink();
         long offset = call.longAt(2);
@@ -103,7 +105,7 @@ public final class SyncCommands implements Family {
         if (call.count() % 2 == 0) {
             throw CommandException.SYNTAX;
         }
-        var introduction = call.session().introduction();
+        var introduction = call.session().replicaIntroduction();
         for (int i = 1; i < call.count(); i += 2) {
             var value = call.at(i + 1);
             switch (Ascii.toLowerCase(call.at(i).toString())) {
@@ -111,13 +113,14 @@ public final class SyncCommands implements Family {
                 case "ip-address" -> {
                     var host = host(value);
                     call.session()
-                            .hold(2L * (host.length() - introduction.host().length()));
-                    introduction.host(host);
+                            .chargeHeap(
+                                    2L * (host.length() - introduction.host().length()));
+                    introduction.setHost(host);
                 }
-                case "capa" -> introduction.capability(value.toString());
-                case "rdb-only" -> introduction.wantsOnlySnapshot(zeroOrOne(call, i + 1));
+                case "capa" -> introduction.addCapability(value.toString());
+                case "rdb-only" -> introduction.setWantsOnlySnapshot(zeroOrOne(call, i + 1));
                 case "rdb-filter-only" -> filter(introduction, value.toString());
-                case "version" -> introduction.isValkey9(isValkey9(value));
+                case "version" -> introduction.setValkey9(isValkey9(value));
                 case HAS_KEYS -> requireKeys(call, i);
                 case "ack" -> {
                     acknowledge(call, i);
@@ -177,7 +180,7 @@ public final class SyncCommands implements Family {
                 throw CommandException.error("Unsupported rdb-filter-only option: " + part);
             }
         }
-        introduction.leavesOut(true, !functions);
+        introduction.excludeFromSnapshot(true, !functions);
     }
 
     /// Parses `ACK offset [FACK offset]`; the second offset is the one that the replica has on disk.

@@ -70,7 +70,7 @@ public final class DataReplacement {
                 failure[0] = e;
                 newKeyspace.deleteAll();
                 data.recovery().reloader().restoreDeletedData();
-                data.observers().dataReplaced();
+                data.observers().reportDataReplaced();
                 return;
             }
             begun[0] = replace(replacementOfLibraries);
@@ -105,7 +105,7 @@ public final class DataReplacement {
                 data.recovery().missingWrites().clear();
                 begun[0] = beginRewrite();
             });
-            data.observers().dataReplaced();
+            data.observers().reportDataReplaced();
         } finally {
             data.snapshots().endApplying();
         }
@@ -122,7 +122,7 @@ public final class DataReplacement {
 
     private Runnable replacementOf(List<byte[]> libraries) {
         try {
-            return data.recovery().libraries().replacement(libraries);
+            return data.recovery().libraries().prepareReplacement(libraries);
         } catch (CommandException e) {
             throw new IllegalStateException("a library of functions cannot be loaded: " + e.getMessage(), e);
         }

@@ -79,7 +79,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
         }
         throttle.await(commands.size());
         buffer.add(commands);
-        buffer.drop(applier.applyComplete(buffer.address(), buffer.size()));
+        buffer.drop(applier.applyCompleteCommands(buffer.address(), buffer.size()));
         if (!more && buffer.size() > 0) {
             throw new IllegalStateException("the snapshot ends within a command");
         }

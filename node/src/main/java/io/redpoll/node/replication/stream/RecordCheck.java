@@ -50,7 +50,7 @@ final class RecordCheck {
 
     private void checkCommand(boolean isTransaction) {
         var command = finder.find(requests, 0);
-        if (!command.isJournalled() || !command.accepts(requests.argumentCount(0))) {
+        if (!command.isJournalled() || !command.acceptsArgumentCount(requests.argumentCount(0))) {
             throw new IllegalStateException(
                     "a record holds the unknown write '" + argument(0).begin(64) + "'");
         }

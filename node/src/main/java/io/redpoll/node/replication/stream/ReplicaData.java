@@ -86,7 +86,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         try {
             return data.recovery().reloader().rollBackTo(position);
         } finally {
-            data.observers().dataReplaced();
+            data.observers().reportDataReplaced();
             data.snapshots().endApplying();
             data.snapshots().release();
         }
@@ -160,7 +160,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         try {
             if (applier == null) {
                 applier = data.applier(data.keyspace());
-                applier.deferBroadcasts();
+                applier.deferInvalidations();
             }
             for (long frame = address; frame < address + length; frame += Frame.size(frame)) {
                 if ((Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0) {
@@ -179,14 +179,14 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     ///
     /// @return false if they wait for a later call
     boolean tryBroadcast() {
-        if (applier == null || !applier.hasBroadcasts()) {
+        if (applier == null || !applier.hasPendingInvalidations()) {
             return true;
         }
         long beganNs = data.time().nowNs();
         if (broadcastNs > 0 && beganNs - broadcastEndNs < broadcastNs) {
             return false;
         }
-        applier.broadcast();
+        applier.sendInvalidations();
         broadcastEndNs = data.time().nowNs();
         broadcastNs = broadcastEndNs - beganNs;
         return true;
@@ -225,7 +225,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     @Override
     public void close() {
         if (applier != null) {
-            applier.broadcast();
+            applier.sendInvalidations();
             applier.close();
         }
         buffer.close();
