@@ -226,7 +226,7 @@ final class ClusterParts implements AutoCloseable {
 
             @Override
             public boolean admitsNodes(List<String> lines) {
-                return rights.admitMember(lines, ClusterConfig.peerLogin(config));
+                return rights.wouldKeepNodeLogin(lines, ClusterConfig.peerLogin(config));
             }
         };
     }

@@ -66,7 +66,7 @@ final class NodeCommands {
         var state = core.state();
         var keyspace = core.keyspace();
         var users = clients.accounts.users();
-        var families = new ArrayList<>(DataFamilies.make(
+        var families = new ArrayList<>(DataFamilies.createAll(
                 keyspace::databaseCount,
                 storage.keyspaceConfig,
                 () -> BloomConfig.of(config),
@@ -85,7 +85,7 @@ final class NodeCommands {
                         users,
                         session -> {
                             clients.channels.unsubscribeAll(session);
-                            observers.tracking.end(session);
+                            observers.tracking.disableFor(session);
                         },
                         info.hello),
                 new UpgradeCommands(peers.server, acl.peerRights),

@@ -26,10 +26,10 @@ final class ObserverParts {
                 storage.keyspaceConfig::maxmemoryBytes);
         pubSubConfig.set(core.config().subscribe(PubSubConfig::of, next -> {
             pubSubConfig.set(next);
-            notifications.publish(next.events());
-            tracking.shrink();
+            notifications.setEnabledClasses(next.events());
+            tracking.evictToLimit();
         }));
-        notifications.publish(pubSubConfig.get().events());
+        notifications.setEnabledClasses(pubSubConfig.get().events());
         keyWaits = new KeyWaits(core.state());
         all = new KeyspaceObservers(core.keyspace(), core.counters(), tracking, notifications, keyWaits, moreObservers);
     }

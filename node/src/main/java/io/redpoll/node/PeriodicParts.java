@@ -51,7 +51,7 @@ final class PeriodicParts implements AutoCloseable {
         quick.add(info.stats::sample);
         quick.add(info.memory::sample);
         quick.add(maintenance.defragmenter::wakeIfDue);
-        quick.add(scripting.scripts()::followCeiling);
+        quick.add(scripting.scripts()::enforceMemoryCeiling);
     }
 
     /// Creates a timer that removes cancelled tasks at once. Most timeouts of blocked clients are cancelled, and

@@ -90,7 +90,7 @@ final class CommandSender {
 
     /// The table of data commands, which is needed to find the keys among a command's arguments.
     private static CommandTable table() {
-        var families = DataFamilies.make(
+        var families = DataFamilies.createAll(
                 () -> KeyspaceConfig.DATABASES_DEFAULT,
                 new KeyspaceConfig(),
                 () -> BloomConfig.DEFAULTS,

@@ -59,7 +59,7 @@ final class TrackingObserver implements KeyspaceObserver {
 
     private void invalidate(Slice key) {
         if (isActive()) {
-            invalidator.changed(key);
+            invalidator.onKeyChanged(key);
         }
     }
 

@@ -283,7 +283,7 @@ final class BlockedClientWaker {
             return;
         }
         long beganNs = System.nanoTime();
-        invalidator.hold(wait.session());
+        invalidator.holdMessagesFor(wait.session());
         try {
             run(wait, request, beganNs, nowMs);
         } catch (CommandException e) {
@@ -294,7 +294,7 @@ final class BlockedClientWaker {
                 streamReplyNs += System.nanoTime() - beganNs;
             }
             session.reply().clear();
-            invalidator.release();
+            invalidator.releaseHeldMessages();
         }
     }
 
@@ -316,7 +316,7 @@ final class BlockedClientWaker {
         execution.run(call, waiting -> retryOnSelectedKey(wait, waiting), commonSlotOf(wait), 0, 0, nowMs);
         if (hasFoundData) {
             if (wait.command().isRead && wait.session().tracksReadKeys()) {
-                invalidator.remember(call, wait.session()); // the change that serves it has ended the tracking
+                invalidator.trackReadKeys(call, wait.session()); // the change that serves it has ended the tracking
             }
             timer.recordServedLatency(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
             wait.completeWithReply(

@@ -54,8 +54,8 @@ public final class CommandLogs {
 
     /// Writes an administrative command that has run to the audit log.
     void writeAuditEntry(Call call) {
-        if (auditLog.isOn()) {
-            auditLog.ran(call.session().delegation().originSession(), argumentsForLog(call));
+        if (auditLog.isEnabled()) {
+            auditLog.logCommand(call.session().delegation().originSession(), argumentsForLog(call));
         }
     }
 

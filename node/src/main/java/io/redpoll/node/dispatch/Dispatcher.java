@@ -670,7 +670,7 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// Holds the command back while too many keyspace events wait to be compared with patterns.
     private void requireRoomForEvents() {
-        if (notifications.isBehind()) {
+        if (notifications.isDeliveryBehind()) {
             throw Route.MEMORY_IS_SHORT;
         }
     }
@@ -728,7 +728,7 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// Notes that a session's script has read keys, for client-side caching. The keys are locked.
     void trackReads(Call call, Session reader) {
-        invalidator.remember(call, reader);
+        invalidator.trackReadKeys(call, reader);
     }
 
     /// Runs a command of the script in progress, whose keys are locked.

@@ -217,7 +217,7 @@ final class Execution implements KeyChangeListener {
             counters.keyspaceHits += access.hits();
             counters.keyspaceMisses += access.misses();
             if (session.tracksReadKeys() && command.group() != Group.SCRIPTING) {
-                invalidator.remember(call, session);
+                invalidator.trackReadKeys(call, session);
             }
         }
         boolean mayHaveDamagedKeys = failure == CommandException.INTERNAL && command.hasKeys();
@@ -339,7 +339,7 @@ final class Execution implements KeyChangeListener {
 
     @Override
     public boolean isBehind() {
-        return notifications.isBehind();
+        return notifications.isDeliveryBehind();
     }
 
     @Override

@@ -191,7 +191,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
 
     @Override
     public boolean isBehind() {
-        return notifications.isBehind();
+        return notifications.isDeliveryBehind();
     }
 
     @Override

@@ -24,7 +24,7 @@ import java.util.function.LongSupplier;
 ///
 /// A call is read twice: first to check all operations and to find the highest bit that is written, then to run them.
 public final class BitFieldCommands implements Family {
-    private static final String GET = "GET encoding offset";
+    private static final String GET_SYNTAX = "GET encoding offset";
 
     /// What happens to a number that does not fit.
     private enum Overflow {
@@ -36,11 +36,11 @@ public final class BitFieldCommands implements Family {
         FAIL
     }
 
-    private final LongSupplier bytesMax;
+    private final LongSupplier stringBytesMax;
 
-    /// @param bytesMax the maximum string length, which limits bit offsets: `proto-max-bulk-len`
-    public BitFieldCommands(LongSupplier bytesMax) {
-        this.bytesMax = bytesMax;
+    /// @param stringBytesMax the maximum string length, which limits bit offsets: `proto-max-bulk-len`
+    public BitFieldCommands(LongSupplier stringBytesMax) {
+        this.stringBytesMax = stringBytesMax;
     }
 
     @Override
@@ -49,17 +49,17 @@ public final class BitFieldCommands implements Family {
     }
 
     final Command bitfield = writes(
-                    "bitfield key [" + GET + "|<[OVERFLOW <WRAP|SAT|FAIL>] "
+                    "bitfield key [" + GET_SYNTAX + "|<[OVERFLOW <WRAP|SAT|FAIL>] "
                             + "<SET encoding offset value:integer|INCRBY encoding offset increment>> ...]",
                     GROWS)
             .does("Reads, sets and increments numbers of any width within a string.")
             .since("3.2.0", "O(1) for each operation")
             .keyAccess(KeyAccess.EXCHANGES)
-            .keysFoundBy(BitFieldCommands::keyOfBitfield)
+            .keysFoundBy(BitFieldCommands::findBitfieldKey)
             .by(this::bitfield);
 
     /// Finds the key of BITFIELD. The key is only read if all operations are GET.
-    private static boolean keyOfBitfield(Arguments call, KeyPositions into) {
+    private static boolean findBitfieldKey(Arguments call, KeyPositions into) {
         boolean writes = false;
         for (int i = 2; i < call.count(); i++) {
             writes |= call.at(i).is("SET") || call.at(i).is("INCRBY");
@@ -71,14 +71,14 @@ public final class BitFieldCommands implements Family {
     /// Replies with an array: for GET the number, for SET the old number, for INCRBY the sum; nil if the result did not
     /// fit and OVERFLOW FAIL applies.
     void bitfield(Call call) {
-        long reach = check(call);
+        long reach = checkAndMeasureWrites(call);
         if (reach == 0) {
             get(call);
             return;
         }
         var key = call.at(1);
         StringCommands.requireMemory(call, reach >>> 3);
-        StringCommands.expectLength(call, reach >>> 3);
+        StringCommands.expectGrowthWork(call, reach >>> 3);
         var value = call.bitmaps().beginEdit(key, reach);
         int mark = call.reply().size();
         int count = 0;
@@ -87,17 +87,17 @@ public final class BitFieldCommands implements Family {
         var options = call.optionsFrom(2);
         while (options.next()) {
             if (options.is("OVERFLOW")) {
-                overflow = overflow(options.value());
+                overflow = parseOverflow(options.value());
                 continue;
             }
             boolean isSet = options.is("SET");
             boolean isIncrement = options.is("INCRBY");
-            int type = type(options.value());
-            long offset = offset(options.value(), type);
+            int type = parseType(options.value());
+            long offset = parseBitOffset(options.value(), type);
             if (isSet || isIncrement) {
                 isChanged |= write(call, value, type, offset, options.nextLong(), isSet, overflow);
             } else {
-                call.reply().integer(number(value, type, offset));
+                call.reply().integer(readField(value, type, offset));
             }
             count++;
         }
@@ -105,14 +105,14 @@ public final class BitFieldCommands implements Family {
         call.reply().insertArrayHeader(mark, count);
     }
 
-    final Command bitfieldRo = reads("bitfield_ro key [" + GET + " ...]", FAST)
+    final Command bitfieldRo = reads("bitfield_ro key [" + GET_SYNTAX + " ...]", FAST)
             .does("Reads numbers of any width within a string.")
             .since("6.0.0", "O(1) for each operation")
             .by(this::bitfieldRo);
 
     /// Replies with an array of numbers.
     void bitfieldRo(Call call) {
-        if (check(call) > 0) {
+        if (checkAndMeasureWrites(call) > 0) {
             throw CommandException.error("BITFIELD_RO only supports the GET subcommand");
         }
         get(call);
@@ -121,20 +121,21 @@ public final class BitFieldCommands implements Family {
     /// Checks all operations. Only this pass reads the limit, which CONFIG SET may lower after the first write.
     ///
     /// @return how many bits of the value the writes need; 0 if there are none
-    private long check(Call call) {
+    private long checkAndMeasureWrites(Call call) {
         long reach = 0;
         var options = call.optionsFrom(2);
         while (options.next()) {
             if (options.is("OVERFLOW") && options.hasMore(1)) {
-                overflow(options.value());
+                parseOverflow(options.value());
                 continue;
             }
             boolean isWrite = (options.is("SET") || options.is("INCRBY")) && options.hasMore(3);
             if (!isWrite && !(options.is("GET") && options.hasMore(2))) {
                 throw SYNTAX;
             }
-            int type = type(options.value());
-            long offset = BitmapCommands.requireOffset(call, offset(options.value(), type), bytesMax);
+            int type = parseType(options.value());
+            long offset =
+                    BitmapCommands.requireValidOffset(call, parseBitOffset(options.value(), type), stringBytesMax);
             if (isWrite) {
                 reach = Math.max(reach, offset + Math.abs(type));
                 options.nextLong();
@@ -154,9 +155,9 @@ public final class BitFieldCommands implements Family {
                 options.value();
                 continue;
             }
-            int type = type(options.value());
-            long offset = offset(options.value(), type);
-            call.reply().integer(value == null ? 0 : number(value, type, offset));
+            int type = parseType(options.value());
+            long offset = parseBitOffset(options.value(), type);
+            call.reply().integer(value == null ? 0 : readField(value, type, offset));
             count++;
         }
         call.reply().insertArrayHeader(mark, count);
@@ -167,7 +168,7 @@ public final class BitFieldCommands implements Family {
     /// @return whether a bit has changed
     private static boolean write(
             Call call, Slice value, int type, long offset, long operand, boolean isSet, Overflow overflow) {
-        long old = number(value, type, offset);
+        long old = readField(value, type, offset);
         // SET does not depend on the former value.
         long base = isSet ? 0 : old;
         long sum = base + operand;
@@ -176,7 +177,7 @@ public final class BitFieldCommands implements Family {
             call.reply().nil();
             return false;
         }
-        long written = fitting(sum, overflowDirection, type, overflow);
+        long written = applyOverflowPolicy(sum, overflowDirection, type, overflow);
         Bits.putField(value.address(), offset, Math.abs(type), written);
         call.reply().integer(isSet ? old : written);
         return written != old;
@@ -190,7 +191,7 @@ public final class BitFieldCommands implements Family {
         if (sum > max(type)) {
             return 1;
         }
-        if (sum < min(type)) {
+        if (sum < minValueOf(type)) {
             // As in Redis: for an unsigned field, SET treats a negative number as a large one (bitops.c,
             // bitfieldGeneric).
             return isSet && type > 0 ? 1 : -1;
@@ -198,12 +199,12 @@ public final class BitFieldCommands implements Family {
         return 0;
     }
 
-    private static long fitting(long sum, int overflowDirection, int type, Overflow overflow) {
+    private static long applyOverflowPolicy(long sum, int overflowDirection, int type, Overflow overflow) {
         if (overflowDirection == 0) {
             return sum;
         }
         if (overflow == Overflow.SAT) {
-            return overflowDirection > 0 ? max(type) : min(type);
+            return overflowDirection > 0 ? max(type) : minValueOf(type);
         }
         int unused = 64 - Math.abs(type);
         return type < 0 ? sum << unused >> unused : sum << unused >>> unused;
@@ -213,18 +214,18 @@ public final class BitFieldCommands implements Family {
         return type < 0 ? Long.MAX_VALUE >> (64 + type) : Long.MAX_VALUE >> (63 - type);
     }
 
-    private static long min(int type) {
+    private static long minValueOf(int type) {
         return type < 0 ? Long.MIN_VALUE >> (64 + type) : 0;
     }
 
-    private static long number(Slice value, int type, long offset) {
+    private static long readField(Slice value, int type, long offset) {
         int bits = Math.abs(type);
         long field = Bits.getField(value.address(), value.length(), offset, bits);
         return type < 0 ? field << (64 - bits) >> (64 - bits) : field;
     }
 
     /// Parses a type such as `u8` or `i16`. Returns its number of bits, negated if the type is signed.
-    private static int type(Slice text) {
+    private static int parseType(Slice text) {
         boolean isSigned = text.length() > 0 && text.at(0) == 'i';
         if (isSigned || (text.length() > 0 && text.at(0) == 'u')) {
             long address = text.address() + 1;
@@ -238,7 +239,7 @@ public final class BitFieldCommands implements Family {
     }
 
     /// Parses an offset and returns it in bits. An offset that begins with `#` is multiplied by the width of the type.
-    private static long offset(Slice text, int type) {
+    private static long parseBitOffset(Slice text, int type) {
         int sign = text.length() > 0 && text.at(0) == '#' ? 1 : 0;
         long address = text.address() + sign;
         int length = text.length() - sign;
@@ -252,7 +253,7 @@ public final class BitFieldCommands implements Family {
         return sign == 1 ? number * Math.abs(type) : number;
     }
 
-    private static Overflow overflow(Slice word) {
+    private static Overflow parseOverflow(Slice word) {
         if (word.is("WRAP")) {
             return Overflow.WRAP;
         }

@@ -21,17 +21,17 @@ import java.util.function.LongSupplier;
 
 /// Strings as arrays of bits, the highest bit of each byte first. BITFIELD is in [BitFieldCommands].
 public final class BitmapCommands implements Family {
-    private static final int BYTES_IN_A_STEP = 1000;
+    private static final int BYTES_PER_STEP = 1000;
 
-    private static final String UNIT = "[BYTE|BIT]";
+    private static final String UNIT_SYNTAX = "[BYTE|BIT]";
 
     private static final BitOperation[] OPERATIONS = BitOperation.values();
 
-    private final LongSupplier bytesMax;
+    private final LongSupplier stringBytesMax;
 
-    /// @param bytesMax the maximum string length, which limits bit offsets: `proto-max-bulk-len`
-    public BitmapCommands(LongSupplier bytesMax) {
-        this.bytesMax = bytesMax;
+    /// @param stringBytesMax the maximum string length, which limits bit offsets: `proto-max-bulk-len`
+    public BitmapCommands(LongSupplier stringBytesMax) {
+        this.stringBytesMax = stringBytesMax;
     }
 
     @Override
@@ -47,13 +47,13 @@ public final class BitmapCommands implements Family {
 
     /// Replies with the former bit.
     void setbit(Call call) {
-        long offset = offset(call);
+        long offset = parseBitOffset(call);
         var bit = call.at(3);
         if (!bit.isLong() || (bit.toLong() & ~1) != 0) {
             throw BIT_OUT_OF_RANGE;
         }
         StringCommands.requireMemory(call, offset >>> 3);
-        StringCommands.expectLength(call, offset >>> 3);
+        StringCommands.expectGrowthWork(call, offset >>> 3);
         call.reply().integer(call.bitmaps().setBit(call.at(1), offset, (int) bit.toLong()));
     }
 
@@ -64,7 +64,7 @@ public final class BitmapCommands implements Family {
 
     /// Replies with the bit; 0 after the end of the string, and if there is no key.
     void getbit(Call call) {
-        long offset = offset(call);
+        long offset = parseBitOffset(call);
         var value = call.strings().get(call.at(1));
         if (value == null || offset >>> 3 >= value.length()) {
             call.reply().integer(0);
@@ -73,23 +73,23 @@ public final class BitmapCommands implements Family {
         }
     }
 
-    private long offset(Call call) {
+    private long parseBitOffset(Call call) {
         var text = call.at(2);
         if (!text.isLong()) {
             throw BIT_OFFSET_OUT_OF_RANGE;
         }
-        return requireOffset(call, text.toLong(), bytesMax);
+        return requireValidOffset(call, text.toLong(), stringBytesMax);
     }
 
     /// Checks the position of a bit within a string of at most `bytesMax` bytes.
-    static long requireOffset(Call call, long offset, LongSupplier bytesMax) {
+    static long requireValidOffset(Call call, long offset, LongSupplier bytesMax) {
         if (offset < 0 || offset >>> 3 >= (call.isFromServer() ? Slice.VALUE_BYTES_MAX : bytesMax.getAsLong())) {
             throw BIT_OFFSET_OUT_OF_RANGE;
         }
         return offset;
     }
 
-    final Command bitcount = reads("bitcount key [start [end " + UNIT + "]]")
+    final Command bitcount = reads("bitcount key [start [end " + UNIT_SYNTAX + "]]")
             .does("Counts the bits that are 1 in a string or a part of it.")
             .since("2.6.0", "O(N) where N is the length of the part")
             .by(this::bitcount);
@@ -102,19 +102,20 @@ public final class BitmapCommands implements Family {
         }
         long start = call.count() > 2 ? call.longAt(2) : 0;
         long end = call.count() > 3 ? call.longAt(3) : -1;
-        int unit = unit(call, 4);
+        int unit = parseUnitBits(call, 4);
         var value = call.strings().get(call.at(1));
         if (value == null || (start < 0 && end < 0 && start > end)) {
             call.reply().integer(0);
             return;
         }
-        expect(call, value.length());
+        expectWorkForBytes(call, value.length());
         long size = value.length() * 8L / unit;
         call.reply()
-                .integer(Bits.countSetBits(value.address(), begin(start, size) * unit, (end(end, size) + 1) * unit));
+                .integer(Bits.countSetBits(
+                        value.address(), begin(start, size) * unit, (normalizeEnd(end, size) + 1) * unit));
     }
 
-    final Command bitpos = reads("bitpos key bit:integer [start [end " + UNIT + "]]")
+    final Command bitpos = reads("bitpos key bit:integer [start [end " + UNIT_SYNTAX + "]]")
             .does("Finds the first bit that is 1, or 0, in a string or a part of it.")
             .since("2.8.7", "O(N) where N is the length of the part")
             .by(this::bitpos);
@@ -131,7 +132,7 @@ public final class BitmapCommands implements Family {
             throw SYNTAX;
         }
         long start = call.count() > 3 ? call.longAt(3) : 0;
-        int unit = unit(call, 5);
+        int unit = parseUnitBits(call, 5);
         boolean isEndGiven = call.count() > 4;
         long end = isEndGiven ? call.longAt(4) : -1;
         var value = call.strings().get(call.at(1));
@@ -139,21 +140,21 @@ public final class BitmapCommands implements Family {
             call.reply().integer(bit == 0 ? 0 : -1);
             return;
         }
-        expect(call, value.length());
+        expectWorkForBytes(call, value.length());
         long size = value.length() * 8L / unit;
         long from = begin(start, size);
-        long to = end(end, size);
+        long to = normalizeEnd(end, size);
         long found = Bits.indexOfFirst(value.address(), bit, from * unit, (to + 1) * unit);
         boolean isPastEnd = found < 0 && bit == 0 && !isEndGiven && from <= to;
         call.reply().integer(isPastEnd ? size * unit : found);
     }
 
-    private static void expect(Call call, long bytes) {
-        call.expectWork(bytes / BYTES_IN_A_STEP);
+    private static void expectWorkForBytes(Call call, long bytes) {
+        call.expectWork(bytes / BYTES_PER_STEP);
     }
 
     /// Parses BYTE or BIT at `index`, and returns the size of that unit in bits; 8 if the argument is missing.
-    private static int unit(Call call, int index) {
+    private static int parseUnitBits(Call call, int index) {
         if (call.count() <= index || call.at(index).is("BYTE")) {
             return 8;
         }
@@ -168,7 +169,7 @@ public final class BitmapCommands implements Family {
         return Math.clamp(start < 0 ? start + size : start, 0, size);
     }
 
-    private static long end(long end, long size) {
+    private static long normalizeEnd(long end, long size) {
         return Math.min(size - 1, Math.max(0, end < 0 ? end + size : end));
     }
 
@@ -181,7 +182,7 @@ public final class BitmapCommands implements Family {
     /// Replies with the length of the result, which is that of the longest string. Shorter strings are padded with
     /// zeros. If the length is 0, the destination key is deleted.
     void bitop(Call call) {
-        var operation = operation(call.at(1));
+        var operation = parseOperation(call.at(1));
         int sources = call.count() - 3;
         if (operation == BitOperation.NOT && sources != 1) {
             throw CommandException.error("BITOP NOT must be called with a single source key.");
@@ -194,11 +195,11 @@ public final class BitmapCommands implements Family {
         for (int i = 3; i < call.count(); i++) {
             bitmaps.addSource(call.at(i));
         }
-        expect(call, 3L * bitmaps.totalSourceBytes()); // all strings are read, and the result is written
+        expectWorkForBytes(call, 3L * bitmaps.totalSourceBytes()); // all strings are read, and the result is written
         call.reply().integer(bitmaps.combineSourcesInto(operation, call.at(2)));
     }
 
-    private static BitOperation operation(Slice word) {
+    private static BitOperation parseOperation(Slice word) {
         for (var operation : OPERATIONS) {
             if (word.is(operation.name())) {
                 return operation;

@@ -30,7 +30,7 @@ public final class BlockingListCommands implements Family {
 
     /// Replies with the key and the element; nil after the timeout in seconds, where 0 means none. Journalled as LPOP.
     void blpop(Call call) {
-        popOrWait(call, (retried, key) -> pop(retried, key, true));
+        popOrWait(call, (retried, key) -> tryPop(retried, key, true));
     }
 
     final Command brpop = writes("brpop key [key ...] timeout:double", BLOCKING)
@@ -41,12 +41,12 @@ public final class BlockingListCommands implements Family {
 
     /// Like [#blpop(Call)]. Journalled as RPOP.
     void brpop(Call call) {
-        popOrWait(call, (retried, key) -> pop(retried, key, false));
+        popOrWait(call, (retried, key) -> tryPop(retried, key, false));
     }
 
     private static void popOrWait(Call call, Retry pop) {
         int last = call.count() - 2;
-        long timeoutMs = Timeout.secondsAt(call, last + 1);
+        long timeoutMs = Timeout.parseSecondsToMs(call, last + 1);
         for (int i = 1; i <= last; i++) {
             if (pop.tryServe(call, call.at(i))) {
                 return;
@@ -55,7 +55,7 @@ public final class BlockingListCommands implements Family {
         call.awaitOrNil(new AwaitedKeys(1, last, Type.LIST, timeoutMs, pop));
     }
 
-    private static boolean pop(Call call, Slice key, boolean atHead) {
+    private static boolean tryPop(Call call, Slice key, boolean atHead) {
         if (!call.lists().openForWrite(key)) {
             return false;
         }
@@ -76,14 +76,15 @@ public final class BlockingListCommands implements Family {
 
     /// Replies with the key and an array of elements; nil after the timeout. Journalled as LPOP or RPOP.
     void blmpop(Call call) {
-        var many = ManyPop.read(call, 2);
-        long timeoutMs = Timeout.secondsAt(call, 1);
-        for (int i = many.firstKey(); i <= many.lastKey(); i++) {
-            if (many.pop(call, call.at(i))) {
+        var many = ManyPop.parse(call, 2);
+        long timeoutMs = Timeout.parseSecondsToMs(call, 1);
+        for (int i = many.firstKeyIndex(); i <= many.lastKeyIndex(); i++) {
+            if (many.tryPopAndReply(call, call.at(i))) {
                 return;
             }
         }
-        call.awaitOrNil(new AwaitedKeys(many.firstKey(), many.lastKey(), Type.LIST, timeoutMs, many::pop));
+        call.awaitOrNil(
+                new AwaitedKeys(many.firstKeyIndex(), many.lastKeyIndex(), Type.LIST, timeoutMs, many::tryPopAndReply));
     }
 
     final Command blmove = writes(
@@ -95,9 +96,9 @@ public final class BlockingListCommands implements Family {
 
     /// Replies with the element; nil after the timeout. Journalled as LMOVE.
     void blmove(Call call) {
-        boolean fromHead = ListCommands.isLeft(call.at(3));
-        boolean toHead = ListCommands.isLeft(call.at(4));
-        moveOrWait(call, Timeout.secondsAt(call, 5), fromHead, toHead);
+        boolean fromHead = ListCommands.parseIsLeft(call.at(3));
+        boolean toHead = ListCommands.parseIsLeft(call.at(4));
+        moveOrWait(call, Timeout.parseSecondsToMs(call, 5), fromHead, toHead);
     }
 
     final Command brpoplpush = writes("brpoplpush source:key destination:key timeout:double", GROWS, BLOCKING)
@@ -108,7 +109,7 @@ public final class BlockingListCommands implements Family {
 
     /// Like BLMOVE with RIGHT and LEFT.
     void brpoplpush(Call call) {
-        moveOrWait(call, Timeout.secondsAt(call, 3), false, true);
+        moveOrWait(call, Timeout.parseSecondsToMs(call, 3), false, true);
     }
 
     private static void moveOrWait(Call call, long timeoutMs, boolean fromHead, boolean toHead) {

@@ -31,7 +31,7 @@ public final class BlockingSortedSetCommands implements Family {
     /// Replies with an array of key, member and score, of the first key that has members; nil after the timeout in
     /// seconds, where 0 means none. Journalled as ZPOPMIN.
     void bzpopmin(Call call) {
-        popOne(call, false);
+        popOneOrWait(call, false);
     }
 
     final Command bzpopmax = writes("bzpopmax key [key ...] timeout:double", FAST, BLOCKING)
@@ -42,32 +42,32 @@ public final class BlockingSortedSetCommands implements Family {
 
     /// Like [#bzpopmin(Call)]. Journalled as ZPOPMAX.
     void bzpopmax(Call call) {
-        popOne(call, true);
+        popOneOrWait(call, true);
     }
 
-    private static void popOne(Call call, boolean max) {
+    private static void popOneOrWait(Call call, boolean popsMax) {
         int lastKey = call.count() - 2;
-        long timeoutMs = Timeout.secondsAt(call, lastKey + 1);
+        long timeoutMs = Timeout.parseSecondsToMs(call, lastKey + 1);
         for (int i = 1; i <= lastKey; i++) {
-            if (popOneFrom(call, call.at(i), max)) {
+            if (tryPopOne(call, call.at(i), popsMax)) {
                 return;
             }
         }
-        call.awaitOrNil(
-                new AwaitedKeys(1, lastKey, Type.SORTED_SET, timeoutMs, (later, key) -> popOneFrom(later, key, max)));
+        call.awaitOrNil(new AwaitedKeys(
+                1, lastKey, Type.SORTED_SET, timeoutMs, (later, key) -> tryPopOne(later, key, popsMax)));
     }
 
-    private static boolean popOneFrom(Call call, Slice key, boolean max) {
+    private static boolean tryPopOne(Call call, Slice key, boolean popsMax) {
         var set = call.sortedSets();
         if (!set.openForWrite(key)) {
             return false;
         }
-        SortedSetPopCommands.expectPopping(call, set, 1, max);
+        SortedSetPopCommands.expectPopWorkAndReply(call, set, 1, popsMax);
         call.reply().array(3);
         call.reply().bulk(key);
-        SortedSetPopCommands.pop(call, set, 1, max, false);
+        SortedSetPopCommands.popAndReply(call, set, 1, popsMax, false);
         var record = call.journalAs(2);
-        record.bulk(max ? JournalKeywords.ZPOPMAX : JournalKeywords.ZPOPMIN);
+        record.bulk(popsMax ? JournalKeywords.ZPOPMAX : JournalKeywords.ZPOPMIN);
         record.bulk(key);
         return true;
     }
@@ -80,19 +80,19 @@ public final class BlockingSortedSetCommands implements Family {
 
     /// Like ZMPOP; nil after the timeout in seconds, where 0 means none.
     void bzmpop(Call call) {
-        var wanted = PopOptions.read(call, 2);
-        long timeoutMs = Timeout.secondsAt(call, 1);
-        int lastKey = wanted.firstKey() + wanted.keys() - 1;
-        for (int i = wanted.firstKey(); i <= lastKey; i++) {
-            if (SortedSetPopCommands.popFrom(call, call.at(i), wanted)) {
+        var wanted = PopOptions.parse(call, 2);
+        long timeoutMs = Timeout.parseSecondsToMs(call, 1);
+        int lastKey = wanted.firstKeyIndex() + wanted.keyCount() - 1;
+        for (int i = wanted.firstKeyIndex(); i <= lastKey; i++) {
+            if (SortedSetPopCommands.tryPopAndReply(call, call.at(i), wanted)) {
                 return;
             }
         }
         call.awaitOrNil(new AwaitedKeys(
-                wanted.firstKey(),
+                wanted.firstKeyIndex(),
                 lastKey,
                 Type.SORTED_SET,
                 timeoutMs,
-                (later, key) -> SortedSetPopCommands.popFrom(later, key, wanted)));
+                (later, key) -> SortedSetPopCommands.tryPopAndReply(later, key, wanted)));
     }
 }

@@ -8,23 +8,24 @@ import io.redpoll.platform.bytes.Slice;
 
 /// Reads the parameters of a new Bloom filter. The two commands have different errors, as in Redis.
 final class BloomArguments {
-    private static final int RESERVE_WORDS_MAX = 7;
+    private static final int RESERVE_ARGUMENTS_MAX = 7;
 
     /// The options of BF.INSERT.
     ///
-    /// @param firstItem the index of the argument after ITEMS
-    record Insert(BloomConfig parameters, boolean mayCreate, int firstItem) {}
+    /// @param firstItemIndex the index of the argument after ITEMS
+    record Insert(BloomConfig parameters, boolean mayCreate, int firstItemIndex) {}
 
     private BloomArguments() {}
 
     /// Like Redis, this skips unknown words.
-    static BloomConfig ofReserve(Call call, BloomConfig defaults) {
-        if (call.count() > RESERVE_WORDS_MAX) {
+    static BloomConfig parseReserve(Call call, BloomConfig defaults) {
+        if (call.count() > RESERVE_ARGUMENTS_MAX) {
             throw CommandException.wrongNumberOfArguments("bf.reserve");
         }
-        double errorRate =
-                errorRate(call.at(2), "ERR bad error rate", "ERR error rate must be in the range (0.000000, 1.000000)");
-        long capacity = capacity(call.at(3), "ERR bad capacity", "ERR capacity must be in the range [1, 1073741824]");
+        double errorRate = parseErrorRate(
+                call.at(2), "ERR bad error rate", "ERR error rate must be in the range (0.000000, 1.000000)");
+        long capacity =
+                parseCapacity(call.at(3), "ERR bad capacity", "ERR capacity must be in the range [1, 1073741824]");
         boolean isScaling = true;
         long expansion = -1;
         var options = call.optionsFrom(4);
@@ -35,7 +36,7 @@ final class BloomArguments {
                 if (!options.hasMore(1)) {
                     throw CommandException.error("no expansion");
                 }
-                expansion = expansion(
+                expansion = parseExpansion(
                         options.value(), "ERR bad expansion", "ERR expansion must be in the range [0, 32768]");
             }
         }
@@ -45,7 +46,7 @@ final class BloomArguments {
         return new BloomConfig(errorRate, capacity, !isScaling ? 0 : expansion < 0 ? defaults.expansion() : expansion);
     }
 
-    static Insert ofInsert(Call call, BloomConfig defaults) {
+    static Insert parseInsert(Call call, BloomConfig defaults) {
         double errorRate = defaults.errorRate();
         long capacity = defaults.capacity();
         long expansion = defaults.expansion();
@@ -57,11 +58,11 @@ final class BloomArguments {
                 var parameters = new BloomConfig(errorRate, capacity, isScaling ? expansion : 0);
                 return new Insert(parameters, mayCreate, options.index() + 1);
             } else if (options.is("ERROR")) {
-                errorRate = errorRate(options.value(), "Bad error rate", "Bad error rate");
+                errorRate = parseErrorRate(options.value(), "Bad error rate", "Bad error rate");
             } else if (options.is("CAPACITY")) {
-                capacity = capacity(options.value(), "Bad capacity", "Bad capacity");
+                capacity = parseCapacity(options.value(), "Bad capacity", "Bad capacity");
             } else if (options.is("EXPANSION")) {
-                expansion = expansion(options.value(), "Bad expansion", "Bad expansion");
+                expansion = parseExpansion(options.value(), "Bad expansion", "Bad expansion");
             } else if (options.is("NOCREATE")) {
                 mayCreate = false;
             } else if (options.is("NONSCALING")) {
@@ -73,31 +74,32 @@ final class BloomArguments {
         throw CommandException.wrongNumberOfArguments("bf.insert");
     }
 
-    private static double errorRate(Slice text, String ifNoNumber, String ifOutOfRange) {
+    private static double parseErrorRate(Slice text, String notANumberError, String outOfRangeError) {
         double rate = Doubles.parse(text.address(), text.length());
         if (Double.isNaN(rate)) {
-            throw new CommandException(ifNoNumber);
+            throw new CommandException(notANumberError);
         }
         if (rate <= 0 || rate >= 1) {
-            throw new CommandException(ifOutOfRange);
+            throw new CommandException(outOfRangeError);
         }
         return rate;
     }
 
-    private static long capacity(Slice text, String ifNoNumber, String ifOutOfRange) {
-        return number(text, 1, BloomConfig.CAPACITY_MAX, ifNoNumber, ifOutOfRange);
+    private static long parseCapacity(Slice text, String notANumberError, String outOfRangeError) {
+        return parseLongInRange(text, 1, BloomConfig.CAPACITY_MAX, notANumberError, outOfRangeError);
     }
 
-    private static long expansion(Slice text, String ifNoNumber, String ifOutOfRange) {
-        return number(text, 0, BloomConfig.EXPANSION_MAX, ifNoNumber, ifOutOfRange);
+    private static long parseExpansion(Slice text, String notANumberError, String outOfRangeError) {
+        return parseLongInRange(text, 0, BloomConfig.EXPANSION_MAX, notANumberError, outOfRangeError);
     }
 
-    private static long number(Slice text, long min, long max, String ifNoNumber, String ifOutOfRange) {
+    private static long parseLongInRange(
+            Slice text, long min, long max, String notANumberError, String outOfRangeError) {
         if (!text.isLong()) {
-            throw new CommandException(ifNoNumber);
+            throw new CommandException(notANumberError);
         }
         if (text.toLong() < min || text.toLong() > max) {
-            throw new CommandException(ifOutOfRange);
+            throw new CommandException(outOfRangeError);
         }
         return text.toLong();
     }

@@ -36,12 +36,12 @@ public final class BloomFilterCommands implements Family {
     private static final CommandException NOT_FOUND = CommandException.error("not found");
     private static final CommandException BAD_DATA = CommandException.error("received bad data");
 
-    private static final int PROBES_IN_A_STEP = 4;
-    private static final int STEPS_TO_COPY_A_SUB_FILTER = 4;
+    private static final int PROBES_PER_STEP = 4;
+    private static final int STEPS_PER_SUB_FILTER_COPY = 4;
 
     // What Redis adds to the size in BF.INFO, for a filter and for each sub-filter.
-    private static final int FILTER_BYTES = 32;
-    private static final int SUB_FILTER_BYTES = 64;
+    private static final int FILTER_OVERHEAD_BYTES = 32;
+    private static final int SUB_FILTER_OVERHEAD_BYTES = 64;
 
     private final Supplier<BloomConfig> defaults;
 
@@ -66,11 +66,11 @@ public final class BloomFilterCommands implements Family {
 
     /// Replies with OK.
     void bfReserve(Call call) {
-        var parameters = BloomArguments.ofReserve(call, defaults.get());
-        if (claim(call) != null) {
+        var parameters = BloomArguments.parseReserve(call, defaults.get());
+        if (openForWrite(call) != null) {
             throw CommandException.error("item exists");
         }
-        create(call, layout(parameters), 0);
+        createFilter(call, layoutFor(parameters), 0);
         journalCreation(call, parameters);
         call.data().moduleValues().reportChange(call.at(1), Event.UNPUBLISHED);
         call.reply().ok();
@@ -85,11 +85,11 @@ public final class BloomFilterCommands implements Family {
 
     /// Replies with true if the item is new, or with an error if the filter is full.
     void bfAdd(Call call) {
-        var result = add(call, 2, defaults);
+        var result = addItems(call, 2, defaults);
         if (result.refusal != null) {
             throw result.refusal;
         }
-        call.reply().bool(result.isNew.get(0));
+        call.reply().bool(result.newItemFlags.get(0));
     }
 
     final Command bfMadd = writes("bf.madd key item [item ...]", GROWS)
@@ -101,7 +101,7 @@ public final class BloomFilterCommands implements Family {
 
     /// Replies with an array that has the reply of BF.ADD for each item, up to the first error.
     void bfMadd(Call call) {
-        reply(call, add(call, 2, defaults));
+        replyAdditions(call, addItems(call, 2, defaults));
     }
 
     final Command bfInsert = writes(
@@ -116,8 +116,8 @@ public final class BloomFilterCommands implements Family {
 
     /// Replies like BF.MADD.
     void bfInsert(Call call) {
-        var insert = BloomArguments.ofInsert(call, defaults.get());
-        reply(call, add(call, insert.firstItem(), () -> {
+        var insert = BloomArguments.parseInsert(call, defaults.get());
+        replyAdditions(call, addItems(call, insert.firstItemIndex(), () -> {
             if (!insert.mayCreate()) {
                 throw NOT_FOUND;
             }
@@ -125,33 +125,35 @@ public final class BloomFilterCommands implements Family {
         }));
     }
 
-    /// @param accepted how many items were added or found, before the end or the `refusal`
+    /// @param acceptedCount how many items were added or found, before the end or the `refusal`
     private record Additions(
-            int accepted, BitSet isNew, @Nullable CommandException refusal) {}
+            int acceptedCount,
+            BitSet newItemFlags,
+            @Nullable CommandException refusal) {}
 
-    /// Adds the arguments from `first` on.
+    /// Adds the arguments from `firstItemIndex` on.
     ///
     /// @param parameters called if the key does not exist
-    private static Additions add(Call call, int first, Supplier<BloomConfig> parameters) {
-        int items = call.count() - first;
-        call.expectBytes(call.argumentBytesFrom(first));
-        var filter = claim(call);
+    private static Additions addItems(Call call, int firstItemIndex, Supplier<BloomConfig> parameters) {
+        int items = call.count() - firstItemIndex;
+        call.expectBytes(call.argumentBytesFrom(firstItemIndex));
+        var filter = openForWrite(call);
         boolean isCreated = filter == null;
         if (filter == null) {
             var chosen = parameters.get();
-            filter = create(call, layout(chosen), items);
+            filter = createFilter(call, layoutFor(chosen), items);
             journalCreation(call, chosen);
-            journalItems(call, first);
+            journalItems(call, firstItemIndex);
         } else {
-            call.expectWork(items * filter.probesMax() / PROBES_IN_A_STEP);
-            requireRoomToGrow(call, filter, first);
+            call.expectWork(items * filter.probesMax() / PROBES_PER_STEP);
+            requireRoomToGrow(call, filter, firstItemIndex);
         }
         var values = call.data().moduleValues();
         var isNew = new BitSet();
         int accepted = 0;
         CommandException refusal = null;
         while (accepted < items && refusal == null) {
-            var outcome = filter.add(call.at(first + accepted), values.cache());
+            var outcome = filter.add(call.at(firstItemIndex + accepted), values.cache());
             switch (outcome) {
                 case ADDED, PRESENT -> isNew.set(accepted++, outcome == Outcome.ADDED);
                 case FULL -> refusal = CommandException.error("non scaling filter is full");
@@ -165,11 +167,11 @@ public final class BloomFilterCommands implements Family {
         return new Additions(accepted, isNew, refusal);
     }
 
-    private static void requireRoomToGrow(Call call, BloomFilter filter, int first) {
-        if (filter.hasRoomFor(call.count() - first)) {
+    private static void requireRoomToGrow(Call call, BloomFilter filter, int firstItemIndex) {
+        if (filter.hasRoomFor(call.count() - firstItemIndex)) {
             return;
         }
-        long newItems = IntStream.range(first, call.count())
+        long newItems = IntStream.range(firstItemIndex, call.count())
                 .filter(i -> !filter.mayContain(call.at(i)))
                 .count();
         var layout = filter.layout();
@@ -182,11 +184,10 @@ public final class BloomFilterCommands implements Family {
         long added = layout.expansion() > 1
                 ? 1
                 : 1 + items / layout.subFilters().getLast().capacity();
-        call.expectWork(STEPS_TO_COPY_A_SUB_FILTER
-                * added
-                * (added + layout.subFilters().size()));
+        call.expectWork(
+                STEPS_PER_SUB_FILTER_COPY * added * (added + layout.subFilters().size()));
         var grown = layout.withRoomFor(items);
-        call.expectWork(items * grown.probesMax() / PROBES_IN_A_STEP);
+        call.expectWork(items * grown.probesMax() / PROBES_PER_STEP);
         return grown;
     }
 
@@ -202,7 +203,7 @@ public final class BloomFilterCommands implements Family {
         call.requireMemory(totalBytes - existingBytes);
     }
 
-    private static BloomLayout layout(BloomConfig parameters) {
+    private static BloomLayout layoutFor(BloomConfig parameters) {
         var layout = BloomLayout.of(parameters.capacity(), parameters.errorRate(), parameters.expansion());
         if (layout == null) {
             throw CommandException.error("could not create filter");
@@ -210,9 +211,9 @@ public final class BloomFilterCommands implements Family {
         return layout;
     }
 
-    /// @param items how many the command will add
-    private static BloomFilter create(Call call, BloomLayout layout, int items) {
-        requireMemory(call, expectGrowth(call, layout, items).bitArrayBytes(), 0);
+    /// @param itemCount how many the command will add
+    private static BloomFilter createFilter(Call call, BloomLayout layout, int itemCount) {
+        requireMemory(call, expectGrowth(call, layout, itemCount).bitArrayBytes(), 0);
         var values = call.data().moduleValues();
         var filter = BloomFilter.create(values.cache(), layout);
         values.create(call.at(1), TYPE, filter.rootAddress());
@@ -235,20 +236,20 @@ public final class BloomFilterCommands implements Family {
         }
     }
 
-    private static void journalItems(Call call, int first) {
-        var record = call.journalAs(2 + call.count() - first);
+    private static void journalItems(Call call, int firstItemIndex) {
+        var record = call.journalAs(2 + call.count() - firstItemIndex);
         record.bulk("BF.MADD");
         record.bulk(call.at(1));
-        for (int i = first; i < call.count(); i++) {
+        for (int i = firstItemIndex; i < call.count(); i++) {
             record.bulk(call.at(i));
         }
     }
 
-    private static void reply(Call call, Additions result) {
+    private static void replyAdditions(Call call, Additions result) {
         var reply = call.reply();
-        reply.array(result.accepted + (result.refusal == null ? 0 : 1));
-        for (int i = 0; i < result.accepted; i++) {
-            reply.bool(result.isNew.get(i));
+        reply.array(result.acceptedCount + (result.refusal == null ? 0 : 1));
+        for (int i = 0; i < result.acceptedCount; i++) {
+            reply.bool(result.newItemFlags.get(i));
         }
         if (result.refusal != null) {
             reply.error(result.refusal.wireBytes());
@@ -288,7 +289,7 @@ public final class BloomFilterCommands implements Family {
             return null;
         }
         var filter = new BloomFilter(root);
-        call.expectWork((call.count() - 2) * filter.probesMax() / PROBES_IN_A_STEP);
+        call.expectWork((call.count() - 2) * filter.probesMax() / PROBES_PER_STEP);
         call.expectBytes(call.argumentBytesFrom(2));
         return filter;
     }
@@ -301,7 +302,7 @@ public final class BloomFilterCommands implements Family {
 
     /// Replies with the number of items that were new; 0 if there is no key.
     void bfCard(Call call) {
-        var filter = read(call);
+        var filter = openForRead(call);
         call.reply().integer(filter == null ? 0 : filter.layout().itemCount());
     }
 
@@ -321,7 +322,7 @@ public final class BloomFilterCommands implements Family {
             throw CommandException.wrongNumberOfArguments("bf.info");
         }
         boolean isAll = call.count() == 2;
-        var chosen = properties(required(read(call)).layout()).stream()
+        var chosen = infoProperties(requireFound(openForRead(call)).layout()).stream()
                 .filter(property -> isAll || call.at(2).is(property.option))
                 .toList();
         if (chosen.isEmpty()) {
@@ -346,11 +347,14 @@ public final class BloomFilterCommands implements Family {
         }
     }
 
-    private static List<Property> properties(BloomLayout layout) {
+    private static List<Property> infoProperties(BloomLayout layout) {
         long count = layout.subFilters().size();
         return List.of(
                 new Property("CAPACITY", "Capacity", layout.capacity()),
-                new Property("SIZE", "Size", FILTER_BYTES + SUB_FILTER_BYTES * count + layout.bitArrayBytes()),
+                new Property(
+                        "SIZE",
+                        "Size",
+                        FILTER_OVERHEAD_BYTES + SUB_FILTER_OVERHEAD_BYTES * count + layout.bitArrayBytes()),
                 new Property("FILTERS", "Number of filters", count),
                 new Property("ITEMS", "Number of items inserted", layout.itemCount()),
                 new Property("EXPANSION", "Expansion rate", layout.isScaling() ? layout.expansion() : null));
@@ -364,7 +368,7 @@ public final class BloomFilterCommands implements Family {
 
     /// Replies with a line for the number of items, and a line for each sub-filter.
     void bfDebug(Call call) {
-        var layout = required(read(call)).layout();
+        var layout = requireFound(openForRead(call)).layout();
         call.reply().array(1 + layout.subFilters().size());
         call.reply().bulk("size:" + layout.itemCount());
         for (var filter : layout.subFilters()) {
@@ -390,7 +394,7 @@ public final class BloomFilterCommands implements Family {
     /// Replies with the next iterator and a chunk. Iterator 0 gives the header and 1; each later iterator is 1 plus
     /// the number of bytes so far. At the end, the iterator is 0 and the chunk is empty.
     void bfScandump(Call call) {
-        var filter = required(read(call));
+        var filter = requireFound(openForRead(call));
         if (!call.at(2).isLong()) {
             throw new CommandException("Second argument must be numeric");
         }
@@ -420,15 +424,15 @@ public final class BloomFilterCommands implements Family {
             throw CommandException.error("Second argument must be numeric");
         }
         long iterator = call.at(2).toLong();
-        var filter = claim(call);
+        var filter = openForWrite(call);
         if (filter == null && iterator == 1) {
             try {
-                create(call, BloomLayout.parseScanDumpHeader(call.at(3)), 0);
+                createFilter(call, BloomLayout.parseScanDumpHeader(call.at(3)), 0);
             } catch (ModuleDataException e) {
                 throw BAD_DATA;
             }
         } else {
-            loadBits(call, required(filter), iterator);
+            loadBits(call, requireFound(filter), iterator);
         }
         call.data().moduleValues().reportChange(call.at(1), Event.UNPUBLISHED);
         call.reply().ok();
@@ -450,19 +454,19 @@ public final class BloomFilterCommands implements Family {
         Memory.copy(chunk.address(), bits.address(), chunk.length());
     }
 
-    private static @Nullable BloomFilter read(Call call) {
-        return view(call.data().moduleValues().read(call.at(1), TYPE));
+    private static @Nullable BloomFilter openForRead(Call call) {
+        return filterAt(call.data().moduleValues().read(call.at(1), TYPE));
     }
 
-    private static @Nullable BloomFilter claim(Call call) {
-        return view(call.data().moduleValues().findForWrite(call.at(1), TYPE));
+    private static @Nullable BloomFilter openForWrite(Call call) {
+        return filterAt(call.data().moduleValues().findForWrite(call.at(1), TYPE));
     }
 
-    private static @Nullable BloomFilter view(long root) {
+    private static @Nullable BloomFilter filterAt(long root) {
         return root == 0 ? null : new BloomFilter(root);
     }
 
-    private static BloomFilter required(@Nullable BloomFilter filter) {
+    private static BloomFilter requireFound(@Nullable BloomFilter filter) {
         if (filter == null) {
             throw NOT_FOUND;
         }

@@ -28,15 +28,15 @@ import java.util.function.IntPredicate;
 /// CLUSTERSCAN and CLUSTER FLUSHSLOT of Valkey 9: all keys of a cluster, and all keys of a slot.
 public final class ClusterScanCommands implements Family {
     /// The maximum number of keys in one DEL that FLUSHSLOT journals.
-    private static final int KEYS_IN_A_DEL = 1000;
+    private static final int KEYS_PER_DEL_MAX = 1000;
 
     /// The most bytes of RESP around a key, and in front of the keys of a DEL.
     private static final int FRAMING_BYTES = 16;
 
     /// A record is in the call, in its transaction, and in the journal.
-    private static final int COPIES_OF_A_RECORD = 3;
+    private static final int COPIES_PER_RECORD = 3;
 
-    private static final int STEPS_TO_DELETE = 5;
+    private static final int STEPS_PER_DELETED_KEY = 5;
     private static final int ANY_SLOT = -1;
     private static final int CURSOR_BYTES_MAX = 100;
 
@@ -44,15 +44,16 @@ public final class ClusterScanCommands implements Family {
     private static final long POSITION_MAX = Long.MAX_VALUE / HashSlot.COUNT;
 
     private final BooleanSupplier isClusterEnabled;
-    private final IntPredicate isServed;
-    private final IntPredicate isArriving;
+    private final IntPredicate isSlotServed;
+    private final IntPredicate isSlotImporting;
 
-    /// @param isServed whether this node has all keys of a slot
-    /// @param isArriving whether this node is receiving a copy of a slot from its owner
-    public ClusterScanCommands(BooleanSupplier isClusterEnabled, IntPredicate isServed, IntPredicate isArriving) {
+    /// @param isSlotServed whether this node has all keys of a slot
+    /// @param isSlotImporting whether this node is receiving a copy of a slot from its owner
+    public ClusterScanCommands(
+            BooleanSupplier isClusterEnabled, IntPredicate isSlotServed, IntPredicate isSlotImporting) {
         this.isClusterEnabled = isClusterEnabled;
-        this.isServed = isServed;
-        this.isArriving = isArriving;
+        this.isSlotServed = isSlotServed;
+        this.isSlotImporting = isSlotImporting;
     }
 
     @Override
@@ -75,19 +76,19 @@ public final class ClusterScanCommands implements Family {
     /// send the next call to the node that owns that slot. The position is valid on every node.
     void scan(Call call) {
         requireCluster();
-        if (!SlotTags.areKnown()) {
+        if (!SlotTags.areComputed()) {
             call.expectWork(Long.MAX_VALUE);
         }
-        int[] only = {ANY_SLOT};
+        int[] onlySlot = {ANY_SLOT};
         int[] type = {ScanCommands.ANY_TYPE};
-        var options = ScanOptions.readAfterCursor(call, 2, other -> {
+        var options = ScanOptions.parseAfterCursor(call, 2, other -> {
             if (other.is("SLOT") && other.hasMore(1)) {
-                if (only[0] != ANY_SLOT) {
+                if (onlySlot[0] != ANY_SLOT) {
                     throw CommandException.error("SLOT option can only be specified once");
                 }
-                only[0] = Call.parseSlot(other.value());
+                onlySlot[0] = Call.parseSlot(other.value());
             } else if (other.is("TYPE") && other.hasMore(1)) {
-                type[0] = ScanCommands.typeOf(other.value());
+                type[0] = ScanCommands.parseTypeFilter(other.value());
             } else {
                 return false;
             }
@@ -97,35 +98,35 @@ public final class ClusterScanCommands implements Family {
         var reply = call.reply();
         if (cursor.is("0")) {
             reply.array(2);
-            reply.bulk(cursor(only[0] == ANY_SLOT ? 0 : only[0], 0));
+            reply.bulk(formatCursor(onlySlot[0] == ANY_SLOT ? 0 : onlySlot[0], 0));
             reply.array(0);
             return;
         }
         int slot = cursor.slot();
-        if (only[0] != ANY_SLOT && only[0] != slot) {
+        if (onlySlot[0] != ANY_SLOT && onlySlot[0] != slot) {
             throw CommandException.error("Cursor slot mismatch with SLOT argument");
         }
         int mark = reply.size();
         var found = new Filter(call, options.pattern(), type[0], reply::bulk);
-        IntPredicate mayContinue = only[0] == ANY_SLOT ? isServed : next -> false;
-        long next = call.keys().scanFrom(slot, position(cursor), options.count(), mayContinue, found);
+        IntPredicate mayContinue = onlySlot[0] == ANY_SLOT ? isSlotServed : next -> false;
+        long next = call.keys().scanFrom(slot, parseCursorPosition(cursor), options.count(), mayContinue, found);
         int nextSlot = (int) next & (HashSlot.COUNT - 1);
-        boolean isAtEnd = next < 0 || (only[0] != ANY_SLOT && nextSlot != slot);
-        reply.insertArrayHeader(mark, found.count());
-        reply.insertBulk(mark, call.scratch(isAtEnd ? "0" : cursor(nextSlot, next / HashSlot.COUNT)));
+        boolean isAtEnd = next < 0 || (onlySlot[0] != ANY_SLOT && nextSlot != slot);
+        reply.insertArrayHeader(mark, found.matchCount());
+        reply.insertBulk(mark, call.scratch(isAtEnd ? "0" : formatCursor(nextSlot, next / HashSlot.COUNT)));
         reply.insertArrayHeader(mark, 2);
     }
 
-    private static String cursor(int slot, long position) {
+    private static String formatCursor(int slot, long position) {
         return "0-{" + SlotTags.of(slot) + "}-" + position;
     }
 
     /// The number at the end of a cursor.
-    private static long position(Slice cursor) {
+    private static long parseCursorPosition(Slice cursor) {
         var text = cursor.begin(CURSOR_BYTES_MAX);
         int tagEnd = text.indexOf("}-");
         if (tagEnd < 0 || !text.contains("-{")) {
-            throw noCursor();
+            throw invalidCursor();
         }
         try {
             long position = Long.parseLong(text.substring(tagEnd + 2));
@@ -133,12 +134,12 @@ public final class ClusterScanCommands implements Family {
                 return position;
             }
         } catch (NumberFormatException e) {
-            throw noCursor();
+            throw invalidCursor();
         }
-        throw noCursor();
+        throw invalidCursor();
     }
 
-    private static CommandException noCursor() {
+    private static CommandException invalidCursor() {
         return CommandException.error("Invalid cursor");
     }
 
@@ -162,14 +163,14 @@ public final class ClusterScanCommands implements Family {
                 || (call.count() == 4 && !call.at(3).is("ASYNC") && !call.at(3).is("SYNC"))) {
             throw SYNTAX;
         }
-        if (isArriving.test(slot)) {
+        if (isSlotImporting.test(slot)) {
             throw CommandException.error("Hash slot " + slot + " is moving to this node, try again later");
         }
         var keys = call.keys();
-        call.expectWork(STEPS_TO_DELETE * keys.countInSlot(slot));
+        call.expectWork(STEPS_PER_DELETED_KEY * keys.countInSlot(slot));
         reserveRecord(call, slot);
-        for (long left = keys.countInSlot(slot); left > 0; left -= KEYS_IN_A_DEL) {
-            deleteSome(call, slot);
+        for (long left = keys.countInSlot(slot); left > 0; left -= KEYS_PER_DEL_MAX) {
+            deleteKeyBatch(call, slot);
         }
         call.reply().ok();
     }
@@ -178,17 +179,17 @@ public final class ClusterScanCommands implements Family {
     private static void reserveRecord(Call call, int slot) {
         var bytes = new long[1];
         call.keys().visitKeysInSlot(slot, Integer.MAX_VALUE, (key, type) -> bytes[0] += FRAMING_BYTES + key.length());
-        bytes[0] += FRAMING_BYTES * Math.ceilDiv(call.keys().countInSlot(slot), KEYS_IN_A_DEL);
+        bytes[0] += FRAMING_BYTES * Math.ceilDiv(call.keys().countInSlot(slot), KEYS_PER_DEL_MAX);
         call.expectBytes(bytes[0]);
         call.memory().requireFitsInRecord(bytes[0]);
-        call.memory().reserve(COPIES_OF_A_RECORD * bytes[0]);
+        call.memory().reserve(COPIES_PER_RECORD * bytes[0]);
         call.journalRecord().reserve(bytes[0]);
     }
 
     /// Deletes the keys of one DEL. It copies their names, because a scan must not change the slot, and a replay
     /// discards the record.
-    private static void deleteSome(Call call, int slot) {
-        int count = call.keys().visitKeysInSlot(slot, KEYS_IN_A_DEL, (key, type) -> {});
+    private static void deleteKeyBatch(Call call, int slot) {
+        int count = call.keys().visitKeysInSlot(slot, KEYS_PER_DEL_MAX, (key, type) -> {});
         if (count == 0) {
             return;
         }

@@ -24,41 +24,41 @@ import java.lang.foreign.Arena;
 ///
 /// Used with a short-lived arena by one thread.
 final class CommonSubsequence {
-    private final long one;
-    private final int oneLength;
-    private final long other;
-    private final int otherLength;
+    private final long firstAddress;
+    private final int firstLength;
+    private final long secondAddress;
+    private final int secondLength;
     private final Arena arena;
-    private final int words;
+    private final int wordsPerRow;
 
     /// Bytes from one row to the next. The last word of a row may overlap the next row, which is written later and
     /// ignores the bits there.
-    private final int stride;
+    private final int rowStrideBytes;
 
     /// For each byte value, the address of its bits in M; 0 if one of the strings does not contain it.
-    private final long[] masks = new long[256];
+    private final long[] maskAddresses = new long[256];
 
-    private final long empty;
-    private long rows;
+    private final long emptyMaskAddress;
+    private long rowsAddress;
 
     /// @param arena the arena from which all memory is allocated; the strings must stay valid until it is closed
     CommonSubsequence(Slice one, Slice other, Arena arena) {
-        this.one = one.address();
-        this.oneLength = one.length();
-        this.other = other.address();
-        this.otherLength = other.length();
+        this.firstAddress = one.address();
+        this.firstLength = one.length();
+        this.secondAddress = other.address();
+        this.secondLength = other.length();
         this.arena = arena;
-        this.words = (otherLength + 63) >>> 6;
-        this.stride = (otherLength + 7) >>> 3;
-        this.empty = allocate(words * 8L);
-        for (int i = 0; i < oneLength; i++) {
-            int value = Memory.getByte(this.one + i) & 0xff;
-            if (masks[value] == 0) {
-                masks[value] = allocate(words * 8L);
+        this.wordsPerRow = (secondLength + 63) >>> 6;
+        this.rowStrideBytes = (secondLength + 7) >>> 3;
+        this.emptyMaskAddress = allocate(wordsPerRow * 8L);
+        for (int i = 0; i < firstLength; i++) {
+            int value = Memory.getByte(this.firstAddress + i) & 0xff;
+            if (maskAddresses[value] == 0) {
+                maskAddresses[value] = allocate(wordsPerRow * 8L);
             }
         }
-        for (int j = 0; j < otherLength; j++) {
-            long mask = masks[Memory.getByte(this.other + j) & 0xff];
+        for (int j = 0; j < secondLength; j++) {
+            long mask = maskAddresses[Memory.getByte(this.secondAddress + j) & 0xff];
             if (mask != 0) {
                 long at = mask + ((j >>> 6) << 3);
                 Memory.putLong(at, Memory.getLong(at) | (1L << j));
@@ -67,7 +67,7 @@ final class CommonSubsequence {
     }
 
     /// An upper estimate of the memory for two strings: a row of bits for each byte of the first, and the masks.
-    static long bytesFor(Slice one, Slice other) {
+    static long estimateMemoryBytes(Slice one, Slice other) {
         return (one.length() + 260L) * (other.length() / Byte.SIZE + 2 * Long.BYTES);
     }
 
@@ -76,38 +76,38 @@ final class CommonSubsequence {
     }
 
     /// Returns only the length, and needs memory for a single row.
-    int length() {
-        long row = allocate(words * 8L);
+    int computeLength() {
+        long row = allocate(wordsPerRow * 8L);
         fillOnes(row);
-        for (int i = 0; i < oneLength; i++) {
-            next(row, row, i);
+        for (int i = 0; i < firstLength; i++) {
+            computeNextRow(row, row, i);
         }
-        return zeros(row);
+        return countZeroBits(row);
     }
 
-    /// Returns the length, and keeps all rows for [#trace(Matches)].
-    int lengthWithRows() {
-        rows = allocate((oneLength + 1L) * stride + 8);
-        fillOnes(rows);
-        for (int i = 0; i < oneLength; i++) {
-            next(row(i), row(i + 1), i);
+    /// Returns the length, and keeps all rows for [#backtrack(Matches)].
+    int computeLengthKeepingRows() {
+        rowsAddress = allocate((firstLength + 1L) * rowStrideBytes + 8);
+        fillOnes(rowsAddress);
+        for (int i = 0; i < firstLength; i++) {
+            computeNextRow(rowAddress(i), rowAddress(i + 1), i);
         }
-        return zeros(row(oneLength));
+        return countZeroBits(rowAddress(firstLength));
     }
 
-    private long row(int number) {
-        return rows + (long) number * stride;
+    private long rowAddress(int number) {
+        return rowsAddress + (long) number * rowStrideBytes;
     }
 
     private void fillOnes(long row) {
-        Memory.fill(row, words * 8L, (byte) -1);
+        Memory.fill(row, wordsPerRow * 8L, (byte) -1);
     }
 
-    private void next(long above, long row, int index) {
-        int value = Memory.getByte(one + index) & 0xff;
-        long mask = masks[value] == 0 ? empty : masks[value];
+    private void computeNextRow(long above, long row, int index) {
+        int value = Memory.getByte(firstAddress + index) & 0xff;
+        long mask = maskAddresses[value] == 0 ? emptyMaskAddress : maskAddresses[value];
         long carry = 0;
-        for (int at = 0; at < words << 3; at += 8) {
+        for (int at = 0; at < wordsPerRow << 3; at += 8) {
             long before = Memory.getLong(above + at);
             long matches = Memory.getLong(mask + at);
             long added = before & matches;
@@ -118,10 +118,10 @@ final class CommonSubsequence {
         }
     }
 
-    private int zeros(long row) {
+    private int countZeroBits(long row) {
         int zeros = 0;
-        for (int word = 0; word < words; word++) {
-            int bits = Math.min(64, otherLength - (word << 6));
+        for (int word = 0; word < wordsPerRow; word++) {
+            int bits = Math.min(64, secondLength - (word << 6));
             long valid = -1L >>> (64 - bits);
             zeros += Long.bitCount(~Memory.getLong(row + ((long) word << 3)) & valid);
         }
@@ -132,19 +132,19 @@ final class CommonSubsequence {
     interface Matches {
         /// Reports that byte `i` of the first string matches byte `j` of the second, and is part of the subsequence.
         /// Called from the last match to the first.
-        void at(int i, int j);
+        void onMatch(int i, int j);
     }
 
-    /// Backtracks from the end of both strings and reports each match. Call [#lengthWithRows()] first.
-    void trace(Matches matches) {
-        int i = oneLength;
-        int j = otherLength;
+    /// Backtracks from the end of both strings and reports each match. Call [#computeLengthKeepingRows()] first.
+    void backtrack(Matches matches) {
+        int i = firstLength;
+        int j = secondLength;
         while (i > 0 && j > 0) {
-            if (Memory.getByte(one + i - 1) == Memory.getByte(other + j - 1)) {
+            if (Memory.getByte(firstAddress + i - 1) == Memory.getByte(secondAddress + j - 1)) {
                 i--;
                 j--;
-                matches.at(i, j);
-            } else if (isStep(i, j)) {
+                matches.onMatch(i, j);
+            } else if (lengthGrowsAt(i, j)) {
                 i--;
             } else {
                 j--;
@@ -153,8 +153,8 @@ final class CommonSubsequence {
     }
 
     /// Whether L(i, j) is more than L(i, j − 1).
-    private boolean isStep(int i, int j) {
-        long word = Memory.getLong(row(i) + (((j - 1) >>> 6) << 3));
+    private boolean lengthGrowsAt(int i, int j) {
+        long word = Memory.getLong(rowAddress(i) + (((j - 1) >>> 6) << 3));
         return ((word >>> (j - 1)) & 1) == 0;
     }
 }

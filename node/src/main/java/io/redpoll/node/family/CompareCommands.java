@@ -23,16 +23,16 @@ import org.jspecify.annotations.Nullable;
 
 /// Compares strings: with a value that the client knows, by digest, and with each other.
 public final class CompareCommands implements Family {
-    private static final int BYTES_HASHED_IN_A_STEP = 1000;
+    private static final int BYTES_HASHED_PER_STEP = 1000;
 
     /// LCS compares a byte with 64 others in about 1 ns.
-    private static final int PAIRS_COMPARED_IN_A_STEP = 6400;
+    private static final int PAIRS_COMPARED_PER_STEP = 6400;
 
-    private final LongSupplier bytesMax;
+    private final LongSupplier lcsMemoryBytesMax;
 
-    /// @param bytesMax the limit of the temporary memory for LCS: `proto-max-bulk-len`
-    public CompareCommands(LongSupplier bytesMax) {
-        this.bytesMax = bytesMax;
+    /// @param lcsMemoryBytesMax the limit of the temporary memory for LCS: `proto-max-bulk-len`
+    public CompareCommands(LongSupplier lcsMemoryBytesMax) {
+        this.lcsMemoryBytesMax = lcsMemoryBytesMax;
     }
 
     @Override
@@ -51,7 +51,7 @@ public final class CompareCommands implements Family {
         if (value == null) {
             call.reply().nil();
         } else {
-            call.expectWork(value.length() / BYTES_HASHED_IN_A_STEP);
+            call.expectWork(value.length() / BYTES_HASHED_PER_STEP);
             call.reply().bulk(call.scratch(ValueCondition.digest(value)));
         }
     }
@@ -64,7 +64,7 @@ public final class CompareCommands implements Family {
 
     /// Replies with 1, or 0 if there is no key or its value differs. Journalled as DEL. From Valkey.
     void delifeq(Call call) {
-        deleteIf(call, ValueCondition.IFEQ, call.at(2));
+        deleteIfConditionHolds(call, ValueCondition.IFEQ, call.at(2));
     }
 
     final Command delex = writes(
@@ -85,27 +85,28 @@ public final class CompareCommands implements Family {
         if (type == Type.NONE) {
             call.reply().integer(0);
         } else if (call.count() == 2) {
-            delete(call, key);
+            deleteAndReply(call, key);
         } else if (type != Type.STRING) {
             throw CommandException.error("Key should be of string type if conditions are specified");
         } else {
-            deleteIf(call, ValueCondition.named(call.at(2), CommandException.INVALID_CONDITION), call.at(3));
+            deleteIfConditionHolds(
+                    call, ValueCondition.parse(call.at(2), CommandException.INVALID_CONDITION), call.at(3));
         }
     }
 
-    private static void deleteIf(Call call, ValueCondition comparison, Slice given) {
+    private static void deleteIfConditionHolds(Call call, ValueCondition comparison, Slice given) {
         var value = call.strings().get(call.at(1));
         if (value != null) {
-            call.expectWork(value.length() / BYTES_HASHED_IN_A_STEP);
+            call.expectWork(value.length() / BYTES_HASHED_PER_STEP);
         }
         if (value != null && comparison.holds(value, given)) {
-            delete(call, call.at(1));
+            deleteAndReply(call, call.at(1));
         } else {
             call.reply().integer(0);
         }
     }
 
-    private static void delete(Call call, Slice key) {
+    private static void deleteAndReply(Call call, Slice key) {
         call.keys().delete(key);
         StringCommands.journalDelete(call, key);
         call.reply().integer(1);
@@ -120,69 +121,69 @@ public final class CompareCommands implements Family {
     /// Replies with the subsequence; its length with LEN; with IDX the positions of its parts in both strings, from the
     /// last to the first, and its length.
     void lcs(Call call) {
-        var one = string(call, 1);
-        var other = string(call, 2);
-        boolean length = false;
-        boolean ranges = false;
+        var one = stringOrEmptyAt(call, 1);
+        var other = stringOrEmptyAt(call, 2);
+        boolean wantsLength = false;
+        boolean wantsRanges = false;
         boolean withLengths = false;
-        long least = 0;
+        long matchLengthMin = 0;
         var options = call.optionsFrom(3);
         while (options.next()) {
             if (options.is("LEN")) {
-                length = true;
+                wantsLength = true;
             } else if (options.is("IDX")) {
-                ranges = true;
+                wantsRanges = true;
             } else if (options.is("WITHMATCHLEN")) {
                 withLengths = true;
             } else if (options.is("MINMATCHLEN") && options.hasMore(1)) {
-                least = options.nextLong();
+                matchLengthMin = options.nextLong();
             } else {
                 throw SYNTAX;
             }
         }
-        if (length && ranges) {
+        if (wantsLength && wantsRanges) {
             throw CommandException.error("If you want both the length and indexes, please just use IDX.");
         }
         // The limit is that of Redis, whose table needs 4 bytes for each pair of bytes; ours needs a bit.
-        if ((one.length() + 1L) * (other.length() + 1L) > bytesMax.getAsLong() / 4) {
+        if ((one.length() + 1L) * (other.length() + 1L) > lcsMemoryBytesMax.getAsLong() / 4) {
             throw CommandException.error("Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
         }
-        call.expectWork(
-                (long) one.length() * other.length() / PAIRS_COMPARED_IN_A_STEP + one.length() + other.length());
-        call.memory().reserve(CommonSubsequence.bytesFor(one, other));
+        call.expectWork((long) one.length() * other.length() / PAIRS_COMPARED_PER_STEP + one.length() + other.length());
+        call.memory().reserve(CommonSubsequence.estimateMemoryBytes(one, other));
         try (var arena = Arena.ofConfined()) {
             var common = new CommonSubsequence(one, other, arena);
-            if (length) {
-                call.reply().integer(common.length());
-            } else if (ranges) {
-                replyRanges(call.reply(), common, least, withLengths);
+            if (wantsLength) {
+                call.reply().integer(common.computeLength());
+            } else if (wantsRanges) {
+                replyRanges(call.reply(), common, matchLengthMin, withLengths);
             } else {
-                int bytes = common.lengthWithRows();
+                int bytes = common.computeLengthKeepingRows();
                 long text = SwappablePages.allocate(Math.max(1, bytes), arena);
                 long from = one.address();
                 var end = new long[] {text + bytes};
-                common.trace((i, j) -> Memory.putByte(--end[0], Memory.getByte(from + i)));
+                common.backtrack((i, j) -> Memory.putByte(--end[0], Memory.getByte(from + i)));
                 call.reply().bulk(text, bytes);
             }
         }
     }
 
-    private static void replyRanges(RespWriter reply, CommonSubsequence common, long least, boolean withLengths) {
-        int length = common.lengthWithRows();
+    private static void replyRanges(
+            RespWriter reply, CommonSubsequence common, long matchLengthMin, boolean withLengths) {
+        int length = common.computeLengthKeepingRows();
         reply.map(2);
         reply.bulk("matches");
         int mark = reply.size();
-        var ranges = new Ranges(reply, least, withLengths);
-        common.trace(ranges);
-        ranges.end();
-        reply.insertArrayHeader(mark, ranges.count);
+        var ranges = new Ranges(reply, matchLengthMin, withLengths);
+        common.backtrack(ranges);
+        ranges.flushRange();
+        reply.insertArrayHeader(mark, ranges.rangeCount);
         reply.bulk("len");
         reply.integer(length);
     }
 
     /// The string at the key that is argument `index`; empty if there is no key. Returns a new slice, so that LCS can
     /// use two strings at once.
-    private static Slice string(Call call, int index) {
+    private static Slice stringOrEmptyAt(Call call, int index) {
         @Nullable Slice value;
         try {
             value = call.strings().get(call.at(index));
@@ -195,46 +196,46 @@ public final class CompareCommands implements Family {
     /// Joins matches that are adjacent in both strings into ranges, and replies with each range.
     private static final class Ranges implements CommonSubsequence.Matches {
         private final RespWriter reply;
-        private final long least;
+        private final long matchLengthMin;
         private final boolean withLengths;
-        private int first;
-        private int firstOfOther;
-        private int length;
-        int count;
+        private int startInFirst;
+        private int startInSecond;
+        private int rangeLength;
+        int rangeCount;
 
-        Ranges(RespWriter reply, long least, boolean withLengths) {
+        Ranges(RespWriter reply, long matchLengthMin, boolean withLengths) {
             this.reply = reply;
-            this.least = least;
+            this.matchLengthMin = matchLengthMin;
             this.withLengths = withLengths;
         }
 
         @Override
-        public void at(int i, int j) {
-            if (i != first - 1 || j != firstOfOther - 1) {
-                end();
+        public void onMatch(int i, int j) {
+            if (i != startInFirst - 1 || j != startInSecond - 1) {
+                flushRange();
             }
-            first = i;
-            firstOfOther = j;
-            length++;
+            startInFirst = i;
+            startInSecond = j;
+            rangeLength++;
         }
 
-        void end() {
-            if (length > 0 && length >= least) {
-                count++;
+        void flushRange() {
+            if (rangeLength > 0 && rangeLength >= matchLengthMin) {
+                rangeCount++;
                 reply.array(withLengths ? 3 : 2);
-                range(first);
-                range(firstOfOther);
+                replyRange(startInFirst);
+                replyRange(startInSecond);
                 if (withLengths) {
-                    reply.integer(length);
+                    reply.integer(rangeLength);
                 }
             }
-            length = 0;
+            rangeLength = 0;
         }
 
-        private void range(int from) {
+        private void replyRange(int from) {
             reply.array(2);
             reply.integer(from);
-            reply.integer(from + length - 1);
+            reply.integer(from + rangeLength - 1);
         }
     }
 }

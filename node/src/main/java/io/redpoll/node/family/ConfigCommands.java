@@ -26,9 +26,9 @@ import java.util.TreeMap;
 /// Shows, changes and saves the settings while the process runs.
 public final class ConfigCommands implements Family {
     /// The cost of comparing a pattern with the names of all directives, in steps of [Call#expectWork(long)].
-    private static final int STEPS_FOR_A_PATTERN = 100;
+    private static final int STEPS_PER_PATTERN = 100;
 
-    private static final int STEPS_FOR_A_BYTE = 25;
+    private static final int STEPS_PER_PATTERN_BYTE = 25;
 
     private final Config settings;
     private final Runnable resetStatistics;
@@ -58,7 +58,8 @@ public final class ConfigCommands implements Family {
     void configGet(Call call) {
         long steps = 0;
         for (int i = 2; i < call.count(); i++) {
-            steps += STEPS_FOR_A_PATTERN + (long) STEPS_FOR_A_BYTE * call.at(i).length();
+            steps += STEPS_PER_PATTERN
+                    + (long) STEPS_PER_PATTERN_BYTE * call.at(i).length();
         }
         call.expectWork(steps);
         var found = new TreeMap<String, String>(String.CASE_INSENSITIVE_ORDER);

@@ -15,16 +15,16 @@ public final class DataFamilies {
 
     /// Creates them.
     ///
-    /// @param databases the number of databases
+    /// @param databaseCount the number of databases
     /// @param argumentBytesMax `proto-max-bulk-len`
-    public static List<Family> make(
-            IntSupplier databases,
+    public static List<Family> createAll(
+            IntSupplier databaseCount,
             KeyspaceConfig config,
             Supplier<BloomConfig> bloomDefaults,
             LongSupplier argumentBytesMax,
             BooleanSupplier isClusterEnabled) {
         return List.of(
-                new KeyCommands(databases, isClusterEnabled),
+                new KeyCommands(databaseCount, isClusterEnabled),
                 new ExpiryCommands(),
                 new ScanCommands(),
                 new SortCommands(isClusterEnabled),

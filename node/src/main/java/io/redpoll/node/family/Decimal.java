@@ -13,7 +13,7 @@ import java.math.RoundingMode;
 /// Decimal numbers of INCRBYFLOAT: added exactly and written with at most 17 places, as Redis writes its long doubles
 /// (util.c, ld2string in its human-friendly mode).
 final class Decimal {
-    private static final int PLACES_MAX = 17;
+    private static final int DECIMAL_PLACES_MAX = 17;
 
     /// The range of a long double on x86, apart from 0. Smaller numbers round to 0, which Redis refuses.
     private static final BigDecimal MAGNITUDE_MIN = new BigDecimal("1.8226e-4951");
@@ -21,7 +21,7 @@ final class Decimal {
     private static final BigDecimal MAGNITUDE_MAX = new BigDecimal("1.189731495357231765e4932");
 
     /// As in Redis. Every sum is shorter.
-    private static final int LENGTH_MAX = 5119;
+    private static final int TEXT_LENGTH_MAX = 5119;
 
     private Decimal() {}
 
@@ -29,7 +29,7 @@ final class Decimal {
     ///
     /// @throws CommandException if it is too long to be a number
     static String text(Slice number) {
-        if (number.length() > LENGTH_MAX) {
+        if (number.length() > TEXT_LENGTH_MAX) {
             throw NOT_A_FLOAT;
         }
         return number.toString();
@@ -44,7 +44,9 @@ final class Decimal {
 
     /// Like [#sum(String, String)], of numbers that were parsed before.
     static String sum(BigDecimal left, BigDecimal right) {
-        var sum = left.add(right).setScale(PLACES_MAX, RoundingMode.HALF_EVEN).stripTrailingZeros();
+        var sum = left.add(right)
+                .setScale(DECIMAL_PLACES_MAX, RoundingMode.HALF_EVEN)
+                .stripTrailingZeros();
         if (sum.abs().compareTo(MAGNITUDE_MAX) > 0) {
             throw NAN_OR_INFINITY;
         }
@@ -67,7 +69,7 @@ final class Decimal {
         if (text.chars().anyMatch(c -> c > 0x7F)) {
             throw NOT_A_FLOAT; // BigDecimal accepts the digits of all scripts
         }
-        var number = ofAnySize(text);
+        var number = parseWithoutRangeCheck(text);
         if (number.signum() == 0) {
             return BigDecimal.ZERO; // its exponent must not size the sum
         }
@@ -78,7 +80,7 @@ final class Decimal {
     }
 
     /// A hexadecimal number has only the precision of a double.
-    private static BigDecimal ofAnySize(String text) {
+    private static BigDecimal parseWithoutRangeCheck(String text) {
         try {
             double hexadecimal = Doubles.parseHexadecimal(text);
             return Double.isFinite(hexadecimal) ? new BigDecimal(hexadecimal) : new BigDecimal(text);

@@ -7,34 +7,34 @@ import io.redpoll.platform.bytes.Slice;
 /// client has filled only a narrow range of hashes. The caller then uses a [RandomChoice].
 final class DistinctDraws {
     /// The cost of a draw besides its element, as the bytes that could be hashed in that time.
-    private static final int DRAW_BYTES = 64;
+    private static final int DRAW_OVERHEAD_BYTES = 64;
 
-    private static final int FREE_REPEATS = 1_000;
+    private static final int INITIAL_REPEAT_BUDGET = 1_000;
     private static final int REPEATS_PER_ELEMENT = 4;
 
-    private final SetBuilder drawn;
-    private final long wanted;
-    private long repeatBytesLeft = (long) FREE_REPEATS * DRAW_BYTES;
+    private final SetBuilder drawnElements;
+    private final long wantedCount;
+    private long repeatBudgetBytes = (long) INITIAL_REPEAT_BUDGET * DRAW_OVERHEAD_BYTES;
 
-    /// @param drawn an empty set, which receives the elements; the caller closes it
-    DistinctDraws(SetBuilder drawn, long wanted) {
-        this.drawn = drawn;
-        this.wanted = wanted;
+    /// @param drawnElements an empty set, which receives the elements; the caller closes it
+    DistinctDraws(SetBuilder drawnElements, long wantedCount) {
+        this.drawnElements = drawnElements;
+        this.wantedCount = wantedCount;
     }
 
     boolean shouldDraw() {
-        return !isComplete() && repeatBytesLeft >= 0;
+        return !isComplete() && repeatBudgetBytes >= 0;
     }
 
     /// Returns whether the element is new.
     boolean add(Slice element) {
-        long bytes = (long) DRAW_BYTES + element.length();
-        boolean isNew = drawn.add(element);
-        repeatBytesLeft += isNew ? REPEATS_PER_ELEMENT * bytes : -bytes;
+        long bytes = (long) DRAW_OVERHEAD_BYTES + element.length();
+        boolean isNew = drawnElements.add(element);
+        repeatBudgetBytes += isNew ? REPEATS_PER_ELEMENT * bytes : -bytes;
         return isNew;
     }
 
     boolean isComplete() {
-        return drawn.count() == wanted;
+        return drawnElements.count() == wantedCount;
     }
 }

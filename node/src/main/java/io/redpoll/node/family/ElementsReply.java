@@ -7,17 +7,17 @@ import io.redpoll.platform.bytes.Slice;
 final class ElementsReply {
     private final Call call;
     private final ScanOptions options;
-    private final int mark;
-    private int count;
+    private final int replyStart;
+    private int itemCount;
 
     ElementsReply(Call call, ScanOptions options) {
         this.call = call;
         this.options = options;
-        this.mark = call.reply().size();
+        this.replyStart = call.reply().size();
     }
 
     /// Writes the empty reply for a missing key. As in Redis, this reply takes precedence over an error in the options.
-    static void none(Call call) {
+    static void replyEmpty(Call call) {
         call.reply().array(2);
         call.reply().bulk("0");
         call.reply().array(0);
@@ -25,35 +25,35 @@ final class ElementsReply {
 
     /// Adds an element, if its name matches the scan's pattern.
     void add(Slice name) {
-        if (options.shows(name)) {
+        if (options.matchesPattern(name)) {
             call.reply().bulk(name);
-            count++;
+            itemCount++;
         }
     }
 
     /// Adds an element and its value, if its name matches the scan's pattern.
     void add(Slice name, Slice value) {
-        if (options.shows(name)) {
+        if (options.matchesPattern(name)) {
             call.reply().bulk(name);
             call.reply().bulk(value);
-            count += 2;
+            itemCount += 2;
         }
     }
 
     /// Adds a member and its score, if its name matches the scan's pattern. The score is a string even in RESP3.
     void add(Slice name, double score) {
-        if (options.shows(name)) {
+        if (options.matchesPattern(name)) {
             call.reply().bulk(name);
             call.reply().bulk(score);
-            count += 2;
+            itemCount += 2;
         }
     }
 
     /// Completes the reply.
-    void end(long cursor) {
+    void finishWithCursor(long cursor) {
         var reply = call.reply();
-        reply.insertArrayHeader(mark, count);
-        reply.insertBulk(mark, call.scratch(Long.toUnsignedString(cursor)));
-        reply.insertArrayHeader(mark, 2);
+        reply.insertArrayHeader(replyStart, itemCount);
+        reply.insertBulk(replyStart, call.scratch(Long.toUnsignedString(cursor)));
+        reply.insertArrayHeader(replyStart, 2);
     }
 }

@@ -13,9 +13,9 @@ import io.redpoll.platform.bytes.Slice;
 
 /// Commands that set, show and remove the expiry time of keys.
 public final class ExpiryCommands implements Family {
-    private static final String CONDITION = "[NX|XX|GT|LT]";
+    private static final String CONDITION_SYNTAX = "[NX|XX|GT|LT]";
 
-    final Command expire = writes("expire key seconds:integer " + CONDITION, FAST)
+    final Command expire = writes("expire key seconds:integer " + CONDITION_SYNTAX, FAST)
             .does("Sets the time to live of a key in seconds.")
             .since("1.0.0", "O(1)")
             .by(this::expire);
@@ -23,40 +23,40 @@ public final class ExpiryCommands implements Family {
     /// Replies with 1, or 0 if there is no key or the condition does not hold. Journalled as PEXPIREAT, or as DEL if
     /// the time has passed.
     void expire(Call call) {
-        expireAt(call, ExpiryForm.EX);
+        setExpiry(call, ExpiryForm.EX);
     }
 
-    final Command pexpire = writes("pexpire key milliseconds:integer " + CONDITION, FAST)
+    final Command pexpire = writes("pexpire key milliseconds:integer " + CONDITION_SYNTAX, FAST)
             .does("Sets the time to live of a key in milliseconds.")
             .since("2.6.0", "O(1)")
             .by(this::pexpire);
 
     /// Like [#expire(Call)].
     void pexpire(Call call) {
-        expireAt(call, ExpiryForm.PX);
+        setExpiry(call, ExpiryForm.PX);
     }
 
-    final Command expireat = writes("expireat key unix-time-seconds:unix-time " + CONDITION, FAST)
+    final Command expireat = writes("expireat key unix-time-seconds:unix-time " + CONDITION_SYNTAX, FAST)
             .does("Sets the expiry time of a key, in seconds since 1970.")
             .since("1.2.0", "O(1)")
             .by(this::expireat);
 
     /// Like [#expire(Call)].
     void expireat(Call call) {
-        expireAt(call, ExpiryForm.EXAT);
+        setExpiry(call, ExpiryForm.EXAT);
     }
 
-    final Command pexpireat = writes("pexpireat key unix-time-milliseconds:unix-time " + CONDITION, FAST)
+    final Command pexpireat = writes("pexpireat key unix-time-milliseconds:unix-time " + CONDITION_SYNTAX, FAST)
             .does("Sets the expiry time of a key, in milliseconds since 1970.")
             .since("2.6.0", "O(1)")
             .by(this::pexpireat);
 
     /// Like [#expire(Call)].
     void pexpireat(Call call) {
-        expireAt(call, ExpiryForm.PXAT);
+        setExpiry(call, ExpiryForm.PXAT);
     }
 
-    private static void expireAt(Call call, ExpiryForm form) {
+    private static void setExpiry(Call call, ExpiryForm form) {
         var key = call.at(1);
         boolean onlyWithout = false;
         boolean onlyWith = false;

@@ -10,7 +10,7 @@ final class ExpiryParser {
     private ExpiryParser() {}
 
     /// Whether the current option is one of EX, PX, EXAT and PXAT.
-    static boolean isGiven(Options options) {
+    static boolean isExpiryOption(Options options) {
         return options.is("EX") || options.is("PX") || options.is("EXAT") || options.is("PXAT");
     }
 
@@ -18,20 +18,20 @@ final class ExpiryParser {
     ///
     /// @return milliseconds since 1970
     /// @throws CommandException if it is not a positive number, or does not fit
-    static long read(Call call, Options options) {
+    static long parseUnixMs(Call call, Options options) {
         var form = ExpiryForm.of(options);
         return positiveToUnixMs(call, options.nextLong(), form);
     }
 
-    /// Like [#read(Call, Options)], for the option at `index`; returns [Strings#NO_EXPIRY] if `index` is 0. As in
-    /// Redis, an invalid time is reported only if everything else in the options is valid.
-    static long readAt(Call call, int index) {
+    /// Like [#parseUnixMs(Call, Options)], for the option at `index`; returns [Strings#NO_EXPIRY] if `index` is 0.
+    /// As in Redis, an invalid time is reported only if everything else in the options is valid.
+    static long parseUnixMsAt(Call call, int index) {
         if (index == 0) {
             return Strings.NO_EXPIRY;
         }
         var option = call.optionsFrom(index);
         option.next();
-        return read(call, option);
+        return parseUnixMs(call, option);
     }
 
     /// Converts a time to milliseconds since 1970. As for SET, zero and negative numbers are errors (t_string.c,

@@ -15,10 +15,10 @@ import io.redpoll.platform.bytes.Slice;
 
 /// Geographic positions: members of a sorted set whose scores are [GeoHash]es.
 public final class GeoCommands implements Family {
-    private static final String ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz";
+    private static final String BASE32_ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz";
     private static final int HASH_LENGTH = 11;
     private static final int HASH_BITS = 52;
-    private static final int LETTER_BITS = 5;
+    private static final int BITS_PER_CHARACTER = 5;
 
     @Override
     public Group group() {
@@ -54,18 +54,18 @@ public final class GeoCommands implements Family {
             throw SYNTAX;
         }
         for (int i = from; i < call.count(); i += 3) {
-            positionAt(call, i);
+            parsePositionScore(call, i);
         }
-        add(call, from, nx, xx, ch);
+        addPositions(call, from, nx, xx, ch);
     }
 
-    private static void add(Call call, int from, boolean nx, boolean xx, boolean ch) {
+    private static void addPositions(Call call, int from, boolean nx, boolean xx, boolean ch) {
         var set = call.sortedSets();
         set.openForWrite(call.at(1));
         int added = 0;
         int moved = 0;
         for (int i = from; i < call.count(); i += 3) {
-            double score = positionAt(call, i);
+            double score = parsePositionScore(call, i);
             var member = call.at(i + 2);
             double before = set.score(member);
             boolean isNew = Double.isNaN(before);
@@ -81,9 +81,9 @@ public final class GeoCommands implements Family {
     }
 
     /// The score of the position given by the longitude at an index and the latitude after it.
-    private static long positionAt(Call call, int index) {
-        double longitude = Score.at(call, index);
-        double latitude = Score.at(call, index + 1);
+    private static long parsePositionScore(Call call, int index) {
+        double longitude = Score.parseAt(call, index);
+        double latitude = Score.parseAt(call, index + 1);
         checkPosition(longitude, latitude);
         return GeoHash.encode(longitude, latitude);
     }
@@ -91,7 +91,8 @@ public final class GeoCommands implements Family {
     /// @throws CommandException if the longitude or latitude is out of range
     static void checkPosition(double longitude, double latitude) {
         if (!GeoHash.isValidPosition(longitude, latitude)) {
-            throw CommandException.invalidCoordinates(GeoUnit.inMessage(longitude), GeoUnit.inMessage(latitude));
+            throw CommandException.invalidCoordinates(
+                    GeoUnit.formatForError(longitude), GeoUnit.formatForError(latitude));
         }
     }
 
@@ -117,8 +118,8 @@ public final class GeoCommands implements Family {
 
     static void replyPosition(Call call, double score) {
         call.reply().array(2);
-        call.reply().real(GeoUnit.coordinate(GeoHash.longitude(score)));
-        call.reply().real(GeoUnit.coordinate(GeoHash.latitude(score)));
+        call.reply().real(GeoUnit.formatCoordinate(GeoHash.decodeLongitude(score)));
+        call.reply().real(GeoUnit.formatCoordinate(GeoHash.decodeLatitude(score)));
     }
 
     final Command geohash = reads("geohash key [member [member ...]]")
@@ -136,19 +137,21 @@ public final class GeoCommands implements Family {
             if (Double.isNaN(score)) {
                 call.reply().nil();
             } else {
-                call.reply().bulk(letters(GeoHash.standard(GeoHash.longitude(score), GeoHash.latitude(score))));
+                call.reply()
+                        .bulk(toBase32(
+                                GeoHash.encodeStandard(GeoHash.decodeLongitude(score), GeoHash.decodeLatitude(score))));
             }
         }
     }
 
     /// Encodes a geohash as text. Only two bits are left for the last character; as in Redis, that character is always
     /// 0 (geo.c, geohashCommand).
-    private static String letters(long bits) {
+    private static String toBase32(long bits) {
         var letters = new StringBuilder(HASH_LENGTH);
         for (int i = 1; i < HASH_LENGTH; i++) {
-            letters.append(ALPHABET.charAt((int) (bits >>> (HASH_BITS - i * LETTER_BITS)) & 31));
+            letters.append(BASE32_ALPHABET.charAt((int) (bits >>> (HASH_BITS - i * BITS_PER_CHARACTER)) & 31));
         }
-        return letters.append(ALPHABET.charAt(0)).toString();
+        return letters.append(BASE32_ALPHABET.charAt(0)).toString();
     }
 
     final Command geodist = reads("geodist key member1 member2 [M|KM|FT|MI]")
@@ -161,7 +164,7 @@ public final class GeoCommands implements Family {
         if (call.count() > 5) {
             throw SYNTAX;
         }
-        double meters = call.count() == 5 ? GeoUnit.meters(call.at(4)) : 1;
+        double meters = call.count() == 5 ? GeoUnit.parseMetersPerUnit(call.at(4)) : 1;
         var set = call.sortedSets();
         set.open(call.at(1));
         double one = set.score(call.at(2));
@@ -170,13 +173,16 @@ public final class GeoCommands implements Family {
             call.reply().nil();
             return;
         }
-        double distance = GeoHash.distance(
-                GeoHash.longitude(one), GeoHash.latitude(one), GeoHash.longitude(other), GeoHash.latitude(other));
-        call.reply().bulk(GeoUnit.distance(distance / meters));
+        double distance = GeoHash.distanceMeters(
+                GeoHash.decodeLongitude(one),
+                GeoHash.decodeLatitude(one),
+                GeoHash.decodeLongitude(other),
+                GeoHash.decodeLatitude(other));
+        call.reply().bulk(GeoUnit.formatDistance(distance / meters));
     }
 
     /// The score of the member that is the center of a search.
-    static double scoreOf(Call call, Slice member) {
+    static double requireMemberScore(Call call, Slice member) {
         double score = call.sortedSets().score(member);
         if (Double.isNaN(score)) {
             throw CommandException.NO_SUCH_GEO_MEMBER;

@@ -10,22 +10,22 @@ import java.util.List;
 /// @param step the precision of the cells: the number of bits for longitude, and also for latitude
 record GeoCover(int step, List<Long> cells) {
     /// Steps to the east and to the north for each neighbour, in Redis's order.
-    private static final int[][] NEIGHBOURS = {
+    private static final int[][] NEIGHBOUR_OFFSETS = {
         {0, 0}, {0, 1}, {0, -1}, {1, 0}, {-1, 0}, {1, 1}, {-1, 1}, {1, -1}, {-1, -1}
     };
 
     static GeoCover of(GeoShape shape) {
         var bounds = shape.bounds();
-        int step = GeoHash.stepFor(shape.reach(), shape.latitude());
-        long center = GeoHash.cell(shape.longitude(), shape.latitude(), step);
-        if (step > 1 && !reaches(center, step, bounds)) {
+        int step = GeoHash.stepForRadius(shape.enclosingRadiusMeters(), shape.latitude());
+        long center = GeoHash.cellAt(shape.longitude(), shape.latitude(), step);
+        if (step > 1 && !coversBounds(center, step, bounds)) {
             step--;
-            center = GeoHash.cell(shape.longitude(), shape.latitude(), step);
+            center = GeoHash.cellAt(shape.longitude(), shape.latitude(), step);
         }
         var cells = new ArrayList<Long>();
         long last = center;
-        for (var neighbour : NEIGHBOURS) {
-            if (step >= 2 && !isNeeded(center, step, neighbour, bounds)) {
+        for (var neighbour : NEIGHBOUR_OFFSETS) {
+            if (step >= 2 && !isNeighbourNeeded(center, step, neighbour, bounds)) {
                 continue;
             }
             long cell = GeoHash.neighbour(center, step, neighbour[0], neighbour[1]);
@@ -39,18 +39,18 @@ record GeoCover(int step, List<Long> cells) {
     }
 
     /// Whether a cell and its neighbours cover the bounds.
-    private static boolean reaches(long cell, int step, double[] bounds) {
-        return GeoHash.northEnd(GeoHash.neighbour(cell, step, 0, 1), step) >= bounds[3]
-                && GeoHash.south(GeoHash.neighbour(cell, step, 0, -1), step) <= bounds[1]
-                && GeoHash.eastEnd(GeoHash.neighbour(cell, step, 1, 0), step) >= bounds[2]
-                && GeoHash.west(GeoHash.neighbour(cell, step, -1, 0), step) <= bounds[0];
+    private static boolean coversBounds(long cell, int step, double[] bounds) {
+        return GeoHash.northEdge(GeoHash.neighbour(cell, step, 0, 1), step) >= bounds[3]
+                && GeoHash.southEdge(GeoHash.neighbour(cell, step, 0, -1), step) <= bounds[1]
+                && GeoHash.eastEdge(GeoHash.neighbour(cell, step, 1, 0), step) >= bounds[2]
+                && GeoHash.westEdge(GeoHash.neighbour(cell, step, -1, 0), step) <= bounds[0];
     }
 
     /// A neighbour is not needed if the cell itself extends beyond the bounds on that side.
-    private static boolean isNeeded(long cell, int step, int[] neighbour, double[] bounds) {
-        return !(neighbour[1] < 0 && GeoHash.south(cell, step) < bounds[1])
-                && !(neighbour[1] > 0 && GeoHash.northEnd(cell, step) > bounds[3])
-                && !(neighbour[0] < 0 && GeoHash.west(cell, step) < bounds[0])
-                && !(neighbour[0] > 0 && GeoHash.eastEnd(cell, step) > bounds[2]);
+    private static boolean isNeighbourNeeded(long cell, int step, int[] neighbour, double[] bounds) {
+        return !(neighbour[1] < 0 && GeoHash.southEdge(cell, step) < bounds[1])
+                && !(neighbour[1] > 0 && GeoHash.northEdge(cell, step) > bounds[3])
+                && !(neighbour[0] < 0 && GeoHash.westEdge(cell, step) < bounds[0])
+                && !(neighbour[0] > 0 && GeoHash.eastEdge(cell, step) > bounds[2]);
     }
 }

@@ -13,7 +13,7 @@ final class GeoHash {
 
     private static final double EARTH_RADIUS_METERS = 6372797.560856;
     private static final double MERCATOR_MAX_METERS = 20037726.37;
-    private static final double RADIANS = Math.PI / 180;
+    private static final double RADIANS_PER_DEGREE = Math.PI / 180;
 
     private static final double POLAR_LATITUDE = 66;
     private static final double OUTER_POLAR_LATITUDE = 80;
@@ -26,77 +26,78 @@ final class GeoHash {
 
     /// The score of a position.
     static long encode(double longitude, double latitude) {
-        return cell(longitude, latitude, STEP_MAX, LATITUDE_MAX);
+        return cellAt(longitude, latitude, STEP_MAX, LATITUDE_MAX);
     }
 
     /// The cell that contains a position.
-    static long cell(double longitude, double latitude, int step) {
-        return cell(longitude, latitude, step, LATITUDE_MAX);
+    static long cellAt(double longitude, double latitude, int step) {
+        return cellAt(longitude, latitude, step, LATITUDE_MAX);
     }
 
     /// The standard geohash, whose grid covers all latitudes, with 52 bits. Scores use Redis's own grid.
-    static long standard(double longitude, double latitude) {
-        return cell(longitude, latitude, STEP_MAX, 90);
+    static long encodeStandard(double longitude, double latitude) {
+        return cellAt(longitude, latitude, STEP_MAX, 90);
     }
 
-    private static long cell(double longitude, double latitude, int step, double latitudeMax) {
+    private static long cellAt(double longitude, double latitude, int step, double latitudeMax) {
         double scale = 1L << step;
         long x = (long) ((longitude + LONGITUDE_MAX) / (2 * LONGITUDE_MAX) * scale);
         long y = (long) ((latitude + latitudeMax) / (2 * latitudeMax) * scale);
-        return spread(y) | (spread(x) << 1);
+        return spreadBits(y) | (spreadBits(x) << 1);
     }
 
     /// Spreads the lower 32 bits over 64 bits, with a zero bit before each.
-    private static long spread(long bits) {
+    private static long spreadBits(long bits) {
         return Long.expand(bits & 0xffff_ffffL, 0x5555_5555_5555_5555L);
     }
 
-    private static long east(long cell) {
+    private static long longitudeIndex(long cell) {
         return Long.compress(cell, 0xaaaa_aaaa_aaaa_aaaaL);
     }
 
-    private static long north(long cell) {
+    private static long latitudeIndex(long cell) {
         return Long.compress(cell, 0x5555_5555_5555_5555L);
     }
 
     /// The cell that is this many cells away. Wraps around the earth.
-    static long neighbour(long cell, int step, int east, int north) {
+    static long neighbour(long cell, int step, int eastOffset, int northOffset) {
         long mask = (1L << step) - 1;
-        return spread((north(cell) + north) & mask) | (spread((east(cell) + east) & mask) << 1);
+        return spreadBits((latitudeIndex(cell) + northOffset) & mask)
+                | (spreadBits((longitudeIndex(cell) + eastOffset) & mask) << 1);
     }
 
-    static double west(long cell, int step) {
-        return -LONGITUDE_MAX + east(cell) * 1.0 / (1L << step) * (2 * LONGITUDE_MAX);
+    static double westEdge(long cell, int step) {
+        return -LONGITUDE_MAX + longitudeIndex(cell) * 1.0 / (1L << step) * (2 * LONGITUDE_MAX);
     }
 
-    static double eastEnd(long cell, int step) {
-        return -LONGITUDE_MAX + (east(cell) + 1) * 1.0 / (1L << step) * (2 * LONGITUDE_MAX);
+    static double eastEdge(long cell, int step) {
+        return -LONGITUDE_MAX + (longitudeIndex(cell) + 1) * 1.0 / (1L << step) * (2 * LONGITUDE_MAX);
     }
 
-    static double south(long cell, int step) {
-        return -LATITUDE_MAX + north(cell) * 1.0 / (1L << step) * (2 * LATITUDE_MAX);
+    static double southEdge(long cell, int step) {
+        return -LATITUDE_MAX + latitudeIndex(cell) * 1.0 / (1L << step) * (2 * LATITUDE_MAX);
     }
 
-    static double northEnd(long cell, int step) {
-        return -LATITUDE_MAX + (north(cell) + 1) * 1.0 / (1L << step) * (2 * LATITUDE_MAX);
+    static double northEdge(long cell, int step) {
+        return -LATITUDE_MAX + (latitudeIndex(cell) + 1) * 1.0 / (1L << step) * (2 * LATITUDE_MAX);
     }
 
     /// The middle of a score's cell.
-    static double longitude(double score) {
-        long cell = cell(score);
-        double middle = (west(cell, STEP_MAX) + eastEnd(cell, STEP_MAX)) / 2;
+    static double decodeLongitude(double score) {
+        long cell = cellOfScore(score);
+        double middle = (westEdge(cell, STEP_MAX) + eastEdge(cell, STEP_MAX)) / 2;
         return Math.clamp(middle, -LONGITUDE_MAX, LONGITUDE_MAX);
     }
 
     /// The middle of a score's cell.
-    static double latitude(double score) {
-        long cell = cell(score);
-        double middle = (south(cell, STEP_MAX) + northEnd(cell, STEP_MAX)) / 2;
+    static double decodeLatitude(double score) {
+        long cell = cellOfScore(score);
+        double middle = (southEdge(cell, STEP_MAX) + northEdge(cell, STEP_MAX)) / 2;
         return Math.clamp(middle, -LATITUDE_MAX, LATITUDE_MAX);
     }
 
     /// ZADD can give a member any score. As in Redis on x86-64, a score that does not fit into 64 bits counts as 0.
-    private static long cell(double score) {
+    private static long cellOfScore(double score) {
         return score >= 0x1p64 ? 0 : (long) score;
     }
 
@@ -107,7 +108,7 @@ final class GeoHash {
 
     /// The precision (`step`) at which a cell and its eight neighbours cover everything within a distance of a
     /// position.
-    static int stepFor(double meters, double latitude) {
+    static int stepForRadius(double meters, double latitude) {
         if (meters == 0) {
             return STEP_MAX;
         }
@@ -126,29 +127,29 @@ final class GeoHash {
     }
 
     /// Meters along the great circle, by the haversine formula.
-    static double distance(double longitude, double latitude, double otherLongitude, double otherLatitude) {
-        double v = Trigonometry.sin((otherLongitude * RADIANS - longitude * RADIANS) / 2);
+    static double distanceMeters(double longitude, double latitude, double otherLongitude, double otherLatitude) {
+        double v = Trigonometry.sin((otherLongitude * RADIANS_PER_DEGREE - longitude * RADIANS_PER_DEGREE) / 2);
         if (v == 0) {
-            return latitudeDistance(latitude, otherLatitude);
+            return latitudeDistanceMeters(latitude, otherLatitude);
         }
-        double one = latitude * RADIANS;
-        double other = otherLatitude * RADIANS;
+        double one = latitude * RADIANS_PER_DEGREE;
+        double other = otherLatitude * RADIANS_PER_DEGREE;
         double u = Trigonometry.sin((other - one) / 2);
         double a = u * u + Trigonometry.cos(one) * Trigonometry.cos(other) * v * v;
         return 2 * EARTH_RADIUS_METERS * Trigonometry.asin(Math.min(1, Math.sqrt(a))); // rounding must not yield NaN
     }
 
-    static double latitudeDistance(double latitude, double otherLatitude) {
-        return EARTH_RADIUS_METERS * Math.abs(otherLatitude * RADIANS - latitude * RADIANS);
+    static double latitudeDistanceMeters(double latitude, double otherLatitude) {
+        return EARTH_RADIUS_METERS * Math.abs(otherLatitude * RADIANS_PER_DEGREE - latitude * RADIANS_PER_DEGREE);
     }
 
     /// The degrees of longitude for a distance in meters, at a latitude.
-    static double degrees(double meters, double latitude) {
-        return meters / EARTH_RADIUS_METERS / Trigonometry.cos(latitude * RADIANS) / RADIANS;
+    static double toLongitudeDegrees(double meters, double latitude) {
+        return meters / EARTH_RADIUS_METERS / Trigonometry.cos(latitude * RADIANS_PER_DEGREE) / RADIANS_PER_DEGREE;
     }
 
     /// The degrees of latitude for a distance in meters.
-    static double degrees(double meters) {
-        return meters / EARTH_RADIUS_METERS / RADIANS;
+    static double toLatitudeDegrees(double meters) {
+        return meters / EARTH_RADIUS_METERS / RADIANS_PER_DEGREE;
     }
 }

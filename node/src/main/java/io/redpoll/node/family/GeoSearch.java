@@ -39,17 +39,17 @@ final class GeoSearch {
         RADIUS_READ_ONLY(1, 6),
         RADIUS_BY_MEMBER_READ_ONLY(1, 5);
 
-        final int source;
-        final int options;
+        final int sourceKeyIndex;
+        final int firstOptionIndex;
 
-        /// @param source index of the key to search
-        /// @param options index of the first option
-        Form(int source, int options) {
-            this.source = source;
-            this.options = options;
+        /// @param sourceKeyIndex index of the key to search
+        /// @param firstOptionIndex index of the first option
+        Form(int sourceKeyIndex, int firstOptionIndex) {
+            this.sourceKeyIndex = sourceKeyIndex;
+            this.firstOptionIndex = firstOptionIndex;
         }
 
-        boolean isSearch() {
+        boolean isGeosearch() {
             return this == SEARCH || this == SEARCH_STORE;
         }
 
@@ -61,35 +61,35 @@ final class GeoSearch {
     /// Receives each position within the area.
     private interface Places {
         /// Returns false to end the search.
-        boolean add(Slice member, double score, double distance);
+        boolean onMatch(Slice member, double score, double distance);
     }
 
     private static final int CORNERS_MIN = 3;
 
     /// The maximum number of corners of a polygon. It is limited because each position is compared with each corner.
     private static final int CORNERS_MAX = 1000;
-    private static final int STEPS_FOR_A_PLACE = 10;
+    private static final int STEPS_PER_POSITION = 10;
 
     private final Call call;
     private final Form form;
-    private final boolean exists;
+    private final boolean sourceExists;
     private boolean hasCenter;
-    private boolean fromPlace;
+    private boolean isCenterFromLonLat;
     private double longitude;
     private double latitude;
     private boolean hasArea;
-    private double meters = 1;
-    private double width;
+    private double metersPerUnit = 1;
+    private double widthOrRadius;
     private double height;
     private boolean isBox;
     private double @Nullable [] corners;
     private boolean withDistance;
     private boolean withHash;
     private boolean withCoordinates;
-    private boolean any;
+    private boolean hasAnyOption;
     private boolean isSorted;
     private boolean isDescending;
-    private long count;
+    private long resultCountMax;
     private @Nullable Slice destination;
     private boolean storesDistances;
 
@@ -97,18 +97,18 @@ final class GeoSearch {
         this.call = call;
         this.form = form;
         var set = call.sortedSets();
-        var source = call.at(form.source);
-        exists = (form == Form.SEARCH_STORE || form.mayStore()) ? set.openForWrite(source) : set.open(source);
+        var source = call.at(form.sourceKeyIndex);
+        sourceExists = (form == Form.SEARCH_STORE || form.mayStore()) ? set.openForWrite(source) : set.open(source);
         if (form == Form.SEARCH_STORE) {
             destination = call.at(1);
         }
     }
 
     /// Finds the keys of a GEORADIUS command that may store: the source, and the key after the last STORE or STOREDIST.
-    static boolean keysOf(Arguments call, Form form, KeyPositions into) {
-        into.add(form.source, KeyAccess.READS);
+    static boolean findKeys(Arguments call, Form form, KeyPositions into) {
+        into.add(form.sourceKeyIndex, KeyAccess.READS);
         int stored = 0;
-        for (int i = form.options; i + 1 < call.count(); i++) {
+        for (int i = form.firstOptionIndex; i + 1 < call.count(); i++) {
             if (call.at(i).is("STORE") || call.at(i).is("STOREDIST")) {
                 stored = ++i;
             }
@@ -120,75 +120,75 @@ final class GeoSearch {
     }
 
     /// Opens the source and reads the options.
-    static GeoSearch read(Call call, Form form) {
+    static GeoSearch parse(Call call, Form form) {
         var search = new GeoSearch(call, form);
-        search.readHead();
-        search.readOptions();
-        search.check();
+        search.parseGeoradiusArea();
+        search.parseOptions();
+        search.checkOptionCombination();
         return search;
     }
 
-    private void readHead() {
-        if (form.isSearch()) {
+    private void parseGeoradiusArea() {
+        if (form.isGeosearch()) {
             return;
         }
         boolean byMember = form == Form.RADIUS_BY_MEMBER || form == Form.RADIUS_BY_MEMBER_READ_ONLY;
         if (!byMember) {
-            center(2);
-            radius(4);
-        } else if (exists) {
-            center(call.at(2));
-            radius(3);
+            parseCenterCoordinates(2);
+            parseRadius(4);
+        } else if (sourceExists) {
+            setCenterFromMember(call.at(2));
+            parseRadius(3);
         }
     }
 
-    private void center(int index) {
-        longitude = Score.at(call, index);
-        latitude = Score.at(call, index + 1);
+    private void parseCenterCoordinates(int index) {
+        longitude = Score.parseAt(call, index);
+        latitude = Score.parseAt(call, index + 1);
         GeoCommands.checkPosition(longitude, latitude);
         hasCenter = true;
     }
 
-    private void center(Slice member) {
+    private void setCenterFromMember(Slice member) {
         hasCenter = true;
-        if (exists) {
-            double score = GeoCommands.scoreOf(call, member);
-            longitude = GeoHash.longitude(score);
-            latitude = GeoHash.latitude(score);
+        if (sourceExists) {
+            double score = GeoCommands.requireMemberScore(call, member);
+            longitude = GeoHash.decodeLongitude(score);
+            latitude = GeoHash.decodeLatitude(score);
         }
     }
 
-    private void radius(int index) {
-        width = number(index, RADIUS_NOT_A_NUMBER);
-        if (width < 0) {
+    private void parseRadius(int index) {
+        widthOrRadius = parseDouble(index, RADIUS_NOT_A_NUMBER);
+        if (widthOrRadius < 0) {
             throw NEGATIVE_RADIUS;
         }
-        meters = GeoUnit.meters(call.at(index + 1));
+        metersPerUnit = GeoUnit.parseMetersPerUnit(call.at(index + 1));
         hasArea = true;
     }
 
-    private void box(int index) {
-        width = number(index, WIDTH_NOT_A_NUMBER);
-        height = number(index + 1, HEIGHT_NOT_A_NUMBER);
-        if (width < 0 || height < 0) {
+    private void parseBox(int index) {
+        widthOrRadius = parseDouble(index, WIDTH_NOT_A_NUMBER);
+        height = parseDouble(index + 1, HEIGHT_NOT_A_NUMBER);
+        if (widthOrRadius < 0 || height < 0) {
             throw NEGATIVE_BOX;
         }
-        meters = GeoUnit.meters(call.at(index + 2));
+        metersPerUnit = GeoUnit.parseMetersPerUnit(call.at(index + 2));
         hasArea = true;
         isBox = true;
     }
 
-    private double number(int index, CommandException otherwise) {
+    private double parseDouble(int index, CommandException errorIfInvalid) {
         var text = call.at(index);
         double number = Doubles.parse(text.address(), text.length());
         if (Double.isNaN(number)) {
-            throw otherwise;
+            throw errorIfInvalid;
         }
         return number;
     }
 
     /// Reads the corners of a polygon; returns the number of arguments consumed.
-    private int polygon(int index) {
+    private int parsePolygon(int index) {
         var number = call.at(index);
         if (!number.isLong()) {
             throw INVALID_VERTICES;
@@ -202,24 +202,26 @@ final class GeoSearch {
         }
         var places = new double[(int) (2 * size)];
         for (int i = 0; i < places.length; i += 2) {
-            places[i] = Score.at(call, index + 1 + i);
-            places[i + 1] = Score.at(call, index + 2 + i);
+            places[i] = Score.parseAt(call, index + 1 + i);
+            places[i + 1] = Score.parseAt(call, index + 2 + i);
             GeoCommands.checkPosition(places[i], places[i + 1]);
         }
         corners = places;
         return 1 + places.length;
     }
 
-    private void readOptions() {
-        for (int i = form.options; i < call.count(); i++) {
+    private void parseOptions() {
+        for (int i = form.firstOptionIndex; i < call.count(); i++) {
             var options = call.optionsFrom(i);
             options.next();
-            i += readShown(options) ? 0 : form.isSearch() ? readArea(options, i) : readStore(options, i);
+            i += parseOutputOption(options)
+                    ? 0
+                    : form.isGeosearch() ? parseGeosearchOption(options, i) : parseGeoradiusOption(options, i);
         }
     }
 
     /// Reads one of the output options that all these commands share; returns false if it is another option.
-    private boolean readShown(Options options) {
+    private boolean parseOutputOption(Options options) {
         if (options.is("WITHDIST")) {
             withDistance = true;
         } else if (options.is("WITHHASH")) {
@@ -227,7 +229,7 @@ final class GeoSearch {
         } else if (options.is("WITHCOORD")) {
             withCoordinates = true;
         } else if (options.is("ANY")) {
-            any = true;
+            hasAnyOption = true;
         } else if (options.is("ASC") || options.is("DESC")) {
             isSorted = true;
             isDescending = options.is("DESC");
@@ -238,20 +240,20 @@ final class GeoSearch {
     }
 
     /// Reads COUNT; returns how many arguments it has, or 0 if it is another option.
-    private int readCount(Options options) {
+    private int parseCountOption(Options options) {
         if (!options.is("COUNT") || !options.hasMore(1)) {
             return 0;
         }
-        count = options.nextLong();
-        if (count <= 0) {
+        resultCountMax = options.nextLong();
+        if (resultCountMax <= 0) {
             throw GEO_COUNT_NOT_POSITIVE;
         }
         return 1;
     }
 
     /// Reads an option of the GEORADIUS commands; returns how many arguments it has.
-    private int readStore(Options options, int index) {
-        int counted = readCount(options);
+    private int parseGeoradiusOption(Options options, int index) {
+        int counted = parseCountOption(options);
         if (counted > 0) {
             return counted;
         }
@@ -265,8 +267,8 @@ final class GeoSearch {
     }
 
     /// Reads an option of the GEOSEARCH commands; returns how many arguments it has.
-    private int readArea(Options options, int index) {
-        int counted = readCount(options);
+    private int parseGeosearchOption(Options options, int index) {
+        int counted = parseCountOption(options);
         if (counted > 0) {
             return counted;
         }
@@ -274,31 +276,34 @@ final class GeoSearch {
         if (options.is("STOREDIST") && form == Form.SEARCH_STORE) {
             storesDistances = true;
             return 0;
-        } else if (options.is("FROMMEMBER") && options.hasMore(1) && !isPolygon && !(hasCenter && fromPlace)) {
-            center(call.at(index + 1));
+        } else if (options.is("FROMMEMBER") && options.hasMore(1) && !isPolygon && !(hasCenter && isCenterFromLonLat)) {
+            setCenterFromMember(call.at(index + 1));
             return 1;
-        } else if (options.is("FROMLONLAT") && options.hasMore(2) && !isPolygon && !(hasCenter && !fromPlace)) {
-            center(index + 1);
-            fromPlace = true;
+        } else if (options.is("FROMLONLAT")
+                && options.hasMore(2)
+                && !isPolygon
+                && !(hasCenter && !isCenterFromLonLat)) {
+            parseCenterCoordinates(index + 1);
+            isCenterFromLonLat = true;
             return 2;
         } else if (options.is("BYRADIUS") && options.hasMore(2) && !isPolygon && !isBox) {
-            radius(index + 1);
+            parseRadius(index + 1);
             return 2;
         } else if (options.is("BYBOX") && options.hasMore(3) && !isPolygon && !(hasArea && !isBox)) {
-            box(index + 1);
+            parseBox(index + 1);
             return 3;
         } else if (options.is("BYPOLYGON") && options.hasMore(2) && !hasArea && !hasCenter) {
-            return polygon(index + 1);
+            return parsePolygon(index + 1);
         }
         throw SYNTAX;
     }
 
-    private void check() {
+    private void checkOptionCombination() {
         if (destination != null && (withDistance || withHash || withCoordinates)) {
             throw CommandException.storeConflictsWithOptions(
                     form == Form.SEARCH_STORE ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS");
         }
-        if (form.isSearch() && corners == null) {
+        if (form.isGeosearch() && corners == null) {
             if (!hasCenter) {
                 throw CommandException.exactlyOneOptionRequired(
                         "FROMMEMBER or FROMLONLAT", call.at(0).toString());
@@ -308,7 +313,7 @@ final class GeoSearch {
                         "BYRADIUS and BYBOX", call.at(0).toString());
             }
         }
-        if (any && count == 0) {
+        if (hasAnyOption && resultCountMax == 0) {
             throw ANY_WITHOUT_COUNT;
         }
     }
@@ -318,17 +323,17 @@ final class GeoSearch {
             return GeoShape.Polygon.of(corners);
         }
         return isBox
-                ? new GeoShape.Box(longitude, latitude, width, height, meters)
-                : new GeoShape.Circle(longitude, latitude, width, meters);
+                ? new GeoShape.Box(longitude, latitude, widthOrRadius, height, metersPerUnit)
+                : new GeoShape.Circle(longitude, latitude, widthOrRadius, metersPerUnit);
     }
 
     /// Searches, then replies or stores.
     void run(Event event) {
         // As in Redis: COUNT returns the nearest ones in order, unless ANY is given.
-        boolean isOrdered = isSorted || (count > 0 && !any);
+        boolean isOrdered = isSorted || (resultCountMax > 0 && !hasAnyOption);
         if (destination != null) {
-            store(destination, count > 0 && !any, event);
-        } else if (!exists) {
+            store(destination, resultCountMax > 0 && !hasAnyOption, event);
+        } else if (!sourceExists) {
             call.reply().array(0);
         } else if (isOrdered) {
             replyInOrder();
@@ -340,32 +345,32 @@ final class GeoSearch {
     private void replyAsFound() {
         int mark = call.reply().size();
         long[] shown = {0};
-        find((member, score, distance) -> {
-            reply(member, score, distance);
-            return ++shown[0] != count;
+        forEachMatch((member, score, distance) -> {
+            replyMatch(member, score, distance);
+            return ++shown[0] != resultCountMax;
         });
         call.reply().insertArrayHeader(mark, (int) shown[0]);
     }
 
     private void replyInOrder() {
         var set = call.sortedSets();
-        try (var found = byDistance()) {
-            long wanted = count == 0 ? found.count() : Math.min(count, found.count());
+        try (var found = collectSortedByDistance()) {
+            long wanted = resultCountMax == 0 ? found.count() : Math.min(resultCountMax, found.count());
             call.reply().array((int) wanted);
             for (long left = wanted; left > 0 && found.next(); left--) {
                 double score = withHash || withCoordinates ? set.score(found.member()) : 0;
-                reply(found.member(), score, Math.abs(found.score()));
+                replyMatch(found.member(), score, Math.abs(found.score()));
             }
         }
     }
 
     /// The results in the wanted order: all of them, or with ANY the first `count`. Their scores are distances,
     /// negative if the farthest comes first.
-    private ScoredResult byDistance() {
+    private ScoredResult collectSortedByDistance() {
         var found = call.sortedSets().beginResult();
-        long[] left = {any ? count : Long.MAX_VALUE};
+        long[] left = {hasAnyOption ? resultCountMax : Long.MAX_VALUE};
         try {
-            find((member, score, distance) -> {
+            forEachMatch((member, score, distance) -> {
                 found.put(member, isDescending ? -distance : distance);
                 return --left[0] > 0;
             });
@@ -377,42 +382,43 @@ final class GeoSearch {
         return found;
     }
 
-    private void find(Places places) {
+    private void forEachMatch(Places visitor) {
         var shape = shape();
         var cover = GeoCover.of(shape);
         long seen = 0;
         for (long cell : cover.cells()) {
-            seen = findIn(cell, cover.step(), shape, places, seen);
+            seen = forEachMatchInCell(cell, cover.step(), shape, visitor, seen);
             if (seen < 0) {
                 return;
             }
         }
     }
 
-    /// @param seen the number of positions checked before this call
+    /// @param checkedCount the number of positions checked before this call
     /// @return the number of positions checked so far; −1 to end the search
-    private long findIn(long cell, int step, GeoShape shape, Places places, long seen) {
+    private long forEachMatchInCell(long cell, int step, GeoShape shape, Places visitor, long checkedCount) {
         SortedSets set = call.sortedSets();
         long end = GeoHash.firstScore(cell + 1, step);
         set.beginIteration(set.countScoresBelow((double) GeoHash.firstScore(cell, step), false), false);
         while (set.next()) {
             double score = set.score();
             if (score >= end) {
-                return seen;
+                return checkedCount;
             }
-            seen++;
-            call.expectWork(STEPS_FOR_A_PLACE * seen);
-            double east = GeoHash.longitude(score);
-            double north = GeoHash.latitude(score);
-            if (shape.holds(east, north)
-                    && !places.add(set.member(), score, shape.distance(east, north) / shape.meters())) {
+            checkedCount++;
+            call.expectWork(STEPS_PER_POSITION * checkedCount);
+            double east = GeoHash.decodeLongitude(score);
+            double north = GeoHash.decodeLatitude(score);
+            if (shape.contains(east, north)
+                    && !visitor.onMatch(
+                            set.member(), score, shape.metersFromCenter(east, north) / shape.metersPerUnit())) {
                 return -1;
             }
         }
-        return seen;
+        return checkedCount;
     }
 
-    private void reply(Slice member, double score, double distance) {
+    private void replyMatch(Slice member, double score, double distance) {
         var reply = call.reply();
         int parts = 1 + (withDistance ? 1 : 0) + (withHash ? 1 : 0) + (withCoordinates ? 1 : 0);
         if (parts > 1) {
@@ -420,7 +426,7 @@ final class GeoSearch {
         }
         reply.bulk(member);
         if (withDistance) {
-            reply.bulk(GeoUnit.distance(distance));
+            reply.bulk(GeoUnit.formatDistance(distance));
         }
         if (withHash) {
             reply.integer((long) score);
@@ -433,14 +439,14 @@ final class GeoSearch {
     /// @param onlyNearest whether only the `count` nearest results are stored, or with DESC the farthest
     private void store(Slice key, boolean onlyNearest, Event event) {
         double last = Double.POSITIVE_INFINITY;
-        long[] left = {count == 0 ? Long.MAX_VALUE : count, Long.MAX_VALUE};
-        if (exists && onlyNearest) {
-            last = lastWanted(left);
+        long[] left = {resultCountMax == 0 ? Long.MAX_VALUE : resultCountMax, Long.MAX_VALUE};
+        if (sourceExists && onlyNearest) {
+            last = cutoffDistance(left);
         }
         double limit = last;
         try (var result = call.sortedSets().beginResult()) {
-            if (exists) {
-                find((member, score, distance) -> {
+            if (sourceExists) {
+                forEachMatch((member, score, distance) -> {
                     double order = isDescending ? -distance : distance;
                     if (order < limit || (order == limit && left[1]-- > 0)) {
                         result.put(member, storesDistances ? distance : score);
@@ -460,10 +466,10 @@ final class GeoSearch {
     /// The distance of the last of the first `count` results in sort order; negated with DESC.
     ///
     /// @param left an output parameter: `left[1]` is set to how many of these results have exactly this distance
-    private double lastWanted(long[] left) {
+    private double cutoffDistance(long[] left) {
         double last = Double.POSITIVE_INFINITY;
-        try (var found = byDistance()) {
-            for (long i = 0; i < count && found.next(); i++) {
+        try (var found = collectSortedByDistance()) {
+            for (long i = 0; i < resultCountMax && found.next(); i++) {
                 left[1] = found.score() == last ? left[1] + 1 : 1;
                 last = found.score();
             }
@@ -479,7 +485,7 @@ final class GeoSearch {
         removal.bulk(key);
         var journalled = new JournalledElements(call, JournalKeywords.ZADD, key, found.count(), 2);
         while (found.next()) {
-            var record = journalled.next(found.member());
+            var record = journalled.beginElement(found.member());
             record.real(found.score());
             record.bulk(found.member());
         }

@@ -7,46 +7,46 @@ sealed interface GeoShape {
     double latitude();
 
     /// The unit of distances, in meters.
-    double meters();
+    double metersPerUnit();
 
     /// Whether a position is inside.
-    boolean holds(double otherLongitude, double otherLatitude);
+    boolean contains(double otherLongitude, double otherLatitude);
 
     /// The radius of a circle around the center that contains the whole area.
-    double reach();
+    double enclosingRadiusMeters();
 
     /// West, south, east and north limits of the area.
     double[] bounds();
 
     /// The distance of a position from the center, in meters.
-    default double distance(double otherLongitude, double otherLatitude) {
-        return GeoHash.distance(longitude(), latitude(), otherLongitude, otherLatitude);
+    default double metersFromCenter(double otherLongitude, double otherLatitude) {
+        return GeoHash.distanceMeters(longitude(), latitude(), otherLongitude, otherLatitude);
     }
 
-    private static double[] around(double longitude, double latitude, double halfWidth, double halfHeight) {
-        double up = GeoHash.degrees(halfHeight);
+    private static double[] boundsAround(double longitude, double latitude, double halfWidth, double halfHeight) {
+        double up = GeoHash.toLatitudeDegrees(halfHeight);
         // A distance spans more degrees of longitude nearer to a pole, so use the edge that is nearer to a pole.
-        double side = GeoHash.degrees(halfWidth, latitude < 0 ? latitude - up : latitude + up);
+        double side = GeoHash.toLongitudeDegrees(halfWidth, latitude < 0 ? latitude - up : latitude + up);
         return new double[] {longitude - side, latitude - up, longitude + side, latitude + up};
     }
 
     /// All positions within a distance of the center.
     ///
     /// @param radius the radius, in units of `meters` meters
-    record Circle(double longitude, double latitude, double radius, double meters) implements GeoShape {
+    record Circle(double longitude, double latitude, double radius, double metersPerUnit) implements GeoShape {
         @Override
-        public boolean holds(double otherLongitude, double otherLatitude) {
-            return distance(otherLongitude, otherLatitude) <= radius * meters;
+        public boolean contains(double otherLongitude, double otherLatitude) {
+            return metersFromCenter(otherLongitude, otherLatitude) <= radius * metersPerUnit;
         }
 
         @Override
-        public double reach() {
-            return radius * meters;
+        public double enclosingRadiusMeters() {
+            return radius * metersPerUnit;
         }
 
         @Override
         public double[] bounds() {
-            return around(longitude, latitude, radius * meters, radius * meters);
+            return boundsAround(longitude, latitude, radius * metersPerUnit, radius * metersPerUnit);
         }
     }
 
@@ -54,27 +54,29 @@ sealed interface GeoShape {
     ///
     /// @param width the size from west to east, in units of `meters` meters
     /// @param height the size from south to north, in the same unit
-    record Box(double longitude, double latitude, double width, double height, double meters) implements GeoShape {
+    record Box(double longitude, double latitude, double width, double height, double metersPerUnit)
+            implements GeoShape {
         @Override
-        public boolean holds(double otherLongitude, double otherLatitude) {
-            return GeoHash.latitudeDistance(otherLatitude, latitude) <= height * meters / 2
-                    && GeoHash.distance(otherLongitude, otherLatitude, longitude, otherLatitude) <= width * meters / 2;
+        public boolean contains(double otherLongitude, double otherLatitude) {
+            return GeoHash.latitudeDistanceMeters(otherLatitude, latitude) <= height * metersPerUnit / 2
+                    && GeoHash.distanceMeters(otherLongitude, otherLatitude, longitude, otherLatitude)
+                            <= width * metersPerUnit / 2;
         }
 
         @Override
-        public double reach() {
-            return Math.sqrt(width / 2 * (width / 2) + height / 2 * (height / 2)) * meters;
+        public double enclosingRadiusMeters() {
+            return Math.sqrt(width / 2 * (width / 2) + height / 2 * (height / 2)) * metersPerUnit;
         }
 
         @Override
         public double[] bounds() {
-            return around(longitude, latitude, width * meters / 2, height * meters / 2);
+            return boundsAround(longitude, latitude, width * metersPerUnit / 2, height * metersPerUnit / 2);
         }
     }
 
     /// An area enclosed by corners, the last joined to the first. Its center is the mean of its corners.
     final class Polygon implements GeoShape {
-        private static final double RADIANS = Math.PI / 180;
+        private static final double RADIANS_PER_DEGREE = Math.PI / 180;
 
         private final double longitude;
         private final double latitude;
@@ -103,23 +105,26 @@ sealed interface GeoShape {
             double y = 0;
             double z = 0;
             for (int i = 0; i < corners.length; i += 2) {
-                double longitude = corners[i] * RADIANS;
-                double latitude = corners[i + 1] * RADIANS;
+                double longitude = corners[i] * RADIANS_PER_DEGREE;
+                double latitude = corners[i + 1] * RADIANS_PER_DEGREE;
                 x += Math.cos(latitude) * Math.cos(longitude);
                 y += Math.cos(latitude) * Math.sin(longitude);
                 z += Math.sin(latitude);
             }
-            return new Polygon(Math.atan2(y, x) / RADIANS, Math.atan2(z, Math.sqrt(x * x + y * y)) / RADIANS, corners);
+            return new Polygon(
+                    Math.atan2(y, x) / RADIANS_PER_DEGREE,
+                    Math.atan2(z, Math.sqrt(x * x + y * y)) / RADIANS_PER_DEGREE,
+                    corners);
         }
 
         @Override
-        public double meters() {
+        public double metersPerUnit() {
             return 1;
         }
 
         /// A position is inside if a ray from it to the east crosses the border an odd number of times.
         @Override
-        public boolean holds(double otherLongitude, double otherLatitude) {
+        public boolean contains(double otherLongitude, double otherLatitude) {
             boolean inside = false;
             int last = corners.length - 2;
             for (int i = 0; i < corners.length; last = i, i += 2) {
@@ -134,11 +139,11 @@ sealed interface GeoShape {
         }
 
         @Override
-        public double reach() {
+        public double enclosingRadiusMeters() {
             var bounds = bounds();
             double reach = 0;
             for (int i = 0; i < 4; i++) {
-                reach = Math.max(reach, distance(bounds[i & 2], bounds[1 + ((i & 1) << 1)]));
+                reach = Math.max(reach, metersFromCenter(bounds[i & 2], bounds[1 + ((i & 1) << 1)]));
             }
             return reach;
         }

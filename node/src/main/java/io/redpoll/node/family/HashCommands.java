@@ -32,11 +32,11 @@ public final class HashCommands implements Family {
 
     /// Replies with how many of the fields are new.
     void hset(Call call) {
-        call.reply().integer(put(call));
+        call.reply().integer(putFields(call));
     }
 
     /// Sets all fields that follow the key; returns how many are new.
-    private static int put(Call call) {
+    private static int putFields(Call call) {
         if (call.count() % 2 != 0) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }
@@ -59,7 +59,7 @@ public final class HashCommands implements Family {
 
     /// Replies with OK.
     void hmset(Call call) {
-        put(call);
+        putFields(call);
         call.reply().ok();
     }
 
@@ -121,7 +121,7 @@ public final class HashCommands implements Family {
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
         var before = hash.get(call.at(2));
-        var sum = Decimal.sum(before == null ? BigDecimal.ZERO : decimal(before), by);
+        var sum = Decimal.sum(before == null ? BigDecimal.ZERO : parseStoredDecimal(before), by);
         var text = call.scratch(sum);
         boolean expires = hash.expiresAt(call.at(2)) >= 0;
         hash.putKeepingExpiry(call.at(2), text);
@@ -138,7 +138,7 @@ public final class HashCommands implements Family {
         call.reply().bulk(text);
     }
 
-    private static BigDecimal decimal(Slice value) {
+    private static BigDecimal parseStoredDecimal(Slice value) {
         try {
             return Decimal.parse(Decimal.text(value));
         } catch (CommandException e) {
@@ -170,15 +170,15 @@ public final class HashCommands implements Family {
         }
     }
 
-    /// Announces the size of a reply with the values of the fields, which are the arguments from `first` on. Called
-    /// before the command changes the hash, because a reply that is too large is refused.
-    static void expectValues(Call call, Hashes hash, int first) {
+    /// Announces the size of a reply with the values of the fields, which are the arguments from `firstFieldIndex`
+    /// on. Called before the command changes the hash, because a reply that is too large is refused.
+    static void expectReplyOfValues(Call call, Hashes hash, int firstFieldIndex) {
         long bytes = 0;
-        for (int i = first; i < call.count(); i++) {
+        for (int i = firstFieldIndex; i < call.count(); i++) {
             var value = hash.get(call.at(i));
             bytes += value == null ? 0 : value.length();
         }
-        call.expectReply(bytes, call.count() - first);
+        call.expectReply(bytes, call.count() - firstFieldIndex);
     }
 
     final Command hgetall = reads("hgetall key")
@@ -211,7 +211,7 @@ public final class HashCommands implements Family {
 
     /// Replies with an array, empty if there is no key.
     void hkeys(Call call) {
-        replyEach(call, (field, value) -> call.reply().bulk(field));
+        replyForEachField(call, (field, value) -> call.reply().bulk(field));
     }
 
     final Command hvals = reads("hvals key")
@@ -222,10 +222,10 @@ public final class HashCommands implements Family {
 
     /// Replies with an array, empty if there is no key.
     void hvals(Call call) {
-        replyEach(call, (field, value) -> call.reply().bulk(value));
+        replyForEachField(call, (field, value) -> call.reply().bulk(value));
     }
 
-    private static void replyEach(Call call, Hashes.FieldVisitor visitor) {
+    private static void replyForEachField(Call call, Hashes.FieldVisitor visitor) {
         var hash = call.hashes();
         if (!hash.open(call.at(1))) {
             call.reply().array(0);
@@ -309,30 +309,32 @@ public final class HashCommands implements Family {
             call.reply().array(0);
             return;
         }
-        Hashes.FieldVisitor shown =
-                withValues ? pairs(call) : (field, value) -> call.reply().bulk(field);
+        Hashes.FieldVisitor shown = withValues
+                ? pairReplyWriter(call)
+                : (field, value) -> call.reply().bulk(field);
         if (count < 0) {
-            int repeated = RandomCount.repeated(call, count);
-            beginFields(call, repeated, withValues);
+            int repeated = RandomCount.countWithRepeats(call, count);
+            beginFieldsReply(call, repeated, withValues);
             for (int i = 0; i < repeated; i++) {
                 hash.visitRandomField(shown);
             }
             return;
         }
-        distinct(call, count, withValues, shown);
+        replyDistinctFields(call, count, withValues, shown);
     }
 
-    private static void distinct(Call call, long count, boolean withValues, Hashes.FieldVisitor shown) {
+    private static void replyDistinctFields(
+            Call call, long count, boolean withValues, Hashes.FieldVisitor replyWriter) {
         var hash = call.hashes();
         if (RandomCount.shouldDrawOneByOne(call, count, hash.count())) {
             int mark = call.reply().size();
-            beginFields(call, (int) count, withValues);
+            beginFieldsReply(call, (int) count, withValues);
             try (var drawn = call.setBuilder().begin()) {
                 var draws = new DistinctDraws(drawn, count);
                 while (draws.shouldDraw()) {
                     hash.visitRandomField((field, value) -> {
                         if (draws.add(field)) {
-                            shown.visit(field, value);
+                            replyWriter.visit(field, value);
                         }
                     });
                 }
@@ -344,21 +346,21 @@ public final class HashCommands implements Family {
             call.expectWork(hash.count());
         }
         var chosen = RandomChoice.of(call, hash.count(), count);
-        beginFields(call, chosen.count(), withValues);
+        beginFieldsReply(call, chosen.count(), withValues);
         var all = hash.elements();
         for (int i = 0; all.next(); i++) {
-            if (chosen.has(i)) {
-                shown.visit(all.name(), all.value());
+            if (chosen.isChosen(i)) {
+                replyWriter.visit(all.name(), all.value());
             }
         }
     }
 
-    private static void beginFields(Call call, int count, boolean withValues) {
+    private static void beginFieldsReply(Call call, int count, boolean withValues) {
         boolean isFlat = withValues && call.reply().protocol() < 3;
         call.reply().array(isFlat ? 2 * count : count);
     }
 
-    private static Hashes.FieldVisitor pairs(Call call) {
+    private static Hashes.FieldVisitor pairReplyWriter(Call call) {
         return (field, value) -> {
             if (call.reply().protocol() >= 3) {
                 call.reply().array(2);
@@ -378,19 +380,19 @@ public final class HashCommands implements Family {
     /// A field that exists during the whole scan is returned at least once.
     void hscan(Call call) {
         var hash = call.hashes();
-        ScanOptions.cursor(call.at(2));
+        ScanOptions.parseCursor(call.at(2));
         if (!hash.open(call.at(1))) {
-            ElementsReply.none(call);
+            ElementsReply.replyEmpty(call);
             return;
         }
         boolean[] withoutValues = {false};
-        var options = ScanOptions.read(call, 2, other -> {
+        var options = ScanOptions.parse(call, 2, other -> {
             withoutValues[0] |= other.is("NOVALUES");
             return other.is("NOVALUES");
         });
         var fields = new ElementsReply(call, options);
         Hashes.FieldVisitor shown = withoutValues[0] ? (field, value) -> fields.add(field) : fields::add;
-        fields.end(hash.scan(options.cursor(), options.count(), shown));
+        fields.finishWithCursor(hash.scan(options.cursor(), options.count(), shown));
     }
 
     final Command hlen = reads("hlen key", FAST)
@@ -436,8 +438,8 @@ public final class HashCommands implements Family {
     void hgetdel(Call call) {
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        int first = HashExpiryCommands.firstField(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
-        expectValues(call, hash, first);
+        int first = HashExpiryCommands.parseFirstFieldIndex(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
+        expectReplyOfValues(call, hash, first);
         call.reply().array(call.count() - first);
         for (int i = first; i < call.count(); i++) {
             replyValue(call, hash, call.at(i));

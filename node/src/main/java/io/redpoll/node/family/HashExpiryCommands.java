@@ -23,93 +23,94 @@ import io.redpoll.platform.bytes.Slice;
 /// An expired field is never returned, even if it has not been removed yet. A field that gets an expiry time in the
 /// past is deleted, which is journalled as HDEL.
 public final class HashExpiryCommands implements Family {
-    private static final int FIRST_CONDITION = 3;
+    private static final int FIRST_CONDITION_INDEX = 3;
     private static final int CONDITIONS_MAX = 4;
 
-    private static final String EXPIRY =
+    private static final String EXPIRY_SYNTAX =
             "EX seconds|PX milliseconds|EXAT unix-time-seconds|PXAT unix-time-milliseconds";
-    private static final String CONDITION = " [NX|XX|GT|LT]";
-    private static final String FIELDS = " FIELDS numfields:integer field [field ...]";
-    private static final String PER_FIELD = "O(N) where N is the number of fields";
+    private static final String CONDITION_SYNTAX = " [NX|XX|GT|LT]";
+    private static final String FIELDS_SYNTAX = " FIELDS numfields:integer field [field ...]";
+    private static final String PER_FIELD_COMPLEXITY = "O(N) where N is the number of fields";
 
-    private static final long NO_FIELD = -2;
-    private static final long DELETED = 2;
+    private static final long REPLY_NO_FIELD = -2;
+    private static final long REPLY_DELETED = 2;
 
     @Override
     public Group group() {
         return Group.HASH;
     }
 
-    final Command hexpire = writes("hexpire key seconds:integer" + CONDITION + FIELDS, GROWS, FAST)
+    final Command hexpire = writes("hexpire key seconds:integer" + CONDITION_SYNTAX + FIELDS_SYNTAX, GROWS, FAST)
             .does("Sets the time to live of hash fields in seconds.")
-            .since("7.4.0", PER_FIELD)
+            .since("7.4.0", PER_FIELD_COMPLEXITY)
             .by(this::hexpire);
 
     /// Replies with an array with a number for each field: 1 if the time was set, 0 if the condition does not hold,
     /// 2 if the field was deleted because the time is in the past, -2 if there is no such field. Journalled as
     /// HPEXPIREAT of the fields that now expire.
     void hexpire(Call call) {
-        expireAt(call, ExpiryForm.EX);
+        setFieldExpiries(call, ExpiryForm.EX);
     }
 
-    final Command hpexpire = writes("hpexpire key milliseconds:integer" + CONDITION + FIELDS, GROWS, FAST)
+    final Command hpexpire = writes("hpexpire key milliseconds:integer" + CONDITION_SYNTAX + FIELDS_SYNTAX, GROWS, FAST)
             .does("Sets the time to live of hash fields in milliseconds.")
-            .since("7.4.0", PER_FIELD)
+            .since("7.4.0", PER_FIELD_COMPLEXITY)
             .by(this::hpexpire);
 
     /// Like [#hexpire(Call)].
     void hpexpire(Call call) {
-        expireAt(call, ExpiryForm.PX);
+        setFieldExpiries(call, ExpiryForm.PX);
     }
 
-    final Command hexpireat = writes("hexpireat key unix-time-seconds:unix-time" + CONDITION + FIELDS, GROWS, FAST)
+    final Command hexpireat = writes(
+                    "hexpireat key unix-time-seconds:unix-time" + CONDITION_SYNTAX + FIELDS_SYNTAX, GROWS, FAST)
             .does("Sets the expiry time of hash fields, in seconds since 1970.")
-            .since("7.4.0", PER_FIELD)
+            .since("7.4.0", PER_FIELD_COMPLEXITY)
             .by(this::hexpireat);
 
     /// Like [#hexpire(Call)].
     void hexpireat(Call call) {
-        expireAt(call, ExpiryForm.EXAT);
+        setFieldExpiries(call, ExpiryForm.EXAT);
     }
 
     final Command hpexpireat = writes(
-                    "hpexpireat key unix-time-milliseconds:unix-time" + CONDITION + FIELDS, GROWS, FAST)
+                    "hpexpireat key unix-time-milliseconds:unix-time" + CONDITION_SYNTAX + FIELDS_SYNTAX, GROWS, FAST)
             .does("Sets the expiry time of hash fields, in milliseconds since 1970.")
-            .since("7.4.0", PER_FIELD)
+            .since("7.4.0", PER_FIELD_COMPLEXITY)
             .by(this::hpexpireat);
 
     /// Like [#hexpire(Call)].
     void hpexpireat(Call call) {
-        expireAt(call, ExpiryForm.PXAT);
+        setFieldExpiries(call, ExpiryForm.PXAT);
     }
 
-    private static void expireAt(Call call, ExpiryForm form) {
+    private static void setFieldExpiries(Call call, ExpiryForm form) {
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        long at = time(call, call.longAt(2), form);
-        int fieldsIndex = afterConditions(call);
-        int first = firstField(call, fieldsIndex, CommandException.NUMFIELDS_TO_EXPIRE_NOT_POSITIVE);
+        long at = toFieldExpiryMs(call, call.longAt(2), form);
+        int fieldsIndex = indexAfterConditions(call);
+        int first = parseFirstFieldIndex(call, fieldsIndex, CommandException.NUMFIELDS_TO_EXPIRE_NOT_POSITIVE);
         reserveCopies(call, first, at);
         var changed = new Changed(call, first);
         call.reply().array(call.count() - first);
         for (int i = first; i < call.count(); i++) {
             long current = hash.expiresAt(call.at(i));
-            if (current == NO_FIELD) {
-                call.reply().integer(NO_FIELD);
-            } else if (!allHold(call, fieldsIndex, current, at)) {
+            if (current == REPLY_NO_FIELD) {
+                call.reply().integer(REPLY_NO_FIELD);
+            } else if (!allConditionsHold(call, fieldsIndex, current, at)) {
                 call.reply().integer(0);
             } else {
                 changed.add(i);
-                call.reply().integer(expire(call, hash, call.at(i), at) ? 1 : DELETED);
+                call.reply().integer(expireOrDeleteField(call, hash, call.at(i), at) ? 1 : REPLY_DELETED);
             }
         }
-        changed.endExpiry(hash, at);
+        changed.journalAndNotifyExpiry(hash, at);
     }
 
     /// The index after the conditions. A client may give one, but a Valkey master passes on several, such as XX GT.
-    private static int afterConditions(Call call) {
-        int end = Math.min(call.count(), FIRST_CONDITION + (call.cannotBeRefused() ? CONDITIONS_MAX : 1));
-        int index = FIRST_CONDITION;
+    private static int indexAfterConditions(Call call) {
+        int end = Math.min(call.count(), FIRST_CONDITION_INDEX + (call.cannotBeRefused() ? CONDITIONS_MAX : 1));
+        int index = FIRST_CONDITION_INDEX;
         while (index < end && isCondition(call.at(index))) {
             index++;
         }
@@ -120,20 +121,21 @@ public final class HashExpiryCommands implements Family {
         return word.is("NX") || word.is("XX") || word.is("GT") || word.is("LT");
     }
 
-    private static boolean allHold(Call call, int fieldsIndex, long current, long at) {
-        for (int i = FIRST_CONDITION; i < fieldsIndex; i++) {
-            if (!holds(call.at(i), current, at)) {
+    private static boolean allConditionsHold(Call call, int fieldsIndex, long currentExpiryMs, long newExpiryMs) {
+        for (int i = FIRST_CONDITION_INDEX; i < fieldsIndex; i++) {
+            if (!conditionHolds(call.at(i), currentExpiryMs, newExpiryMs)) {
                 return false;
             }
         }
         return true;
     }
 
-    /// Reserves memory for the fields from `first` on: a value is copied when it gets or loses its expiry time.
-    private static void reserveCopies(Call call, int first, long atMs) {
+    /// Reserves memory for the fields from `firstFieldIndex` on: a value is copied when it gets or loses its
+    /// expiry time.
+    private static void reserveCopies(Call call, int firstFieldIndex, long atMs) {
         var hash = call.hashes();
         long bytes = 0;
-        for (int i = first; i < call.count(); i++) {
+        for (int i = firstFieldIndex; i < call.count(); i++) {
             boolean isCopied = (hash.expiresAt(call.at(i)) == Strings.NO_EXPIRY) != (atMs == Strings.NO_EXPIRY);
             var value = isCopied ? hash.get(call.at(i)) : null;
             bytes += value == null ? 0 : value.length();
@@ -141,21 +143,21 @@ public final class HashExpiryCommands implements Family {
         call.memory().reserve(bytes);
     }
 
-    /// @param current the field's current expiry time; [Strings#NO_EXPIRY] counts as later than any time
-    private static boolean holds(Slice condition, long current, long at) {
-        boolean expires = current != Strings.NO_EXPIRY;
+    /// @param currentExpiryMs the field's current expiry time; [Strings#NO_EXPIRY] counts as later than any time
+    private static boolean conditionHolds(Slice condition, long currentExpiryMs, long newExpiryMs) {
+        boolean expires = currentExpiryMs != Strings.NO_EXPIRY;
         if (condition.is("NX")) {
             return !expires;
         }
         if (condition.is("LT")) {
-            return !expires || at < current;
+            return !expires || newExpiryMs < currentExpiryMs;
         }
-        return expires && (condition.is("XX") || at > current);
+        return expires && (condition.is("XX") || newExpiryMs > currentExpiryMs);
     }
 
     /// Sets the expiry time of an existing field, or deletes the field if the time is in the past. Returns whether the
     /// field now expires.
-    static boolean expire(Call call, Hashes hash, Slice field, long atMs) {
+    static boolean expireOrDeleteField(Call call, Hashes hash, Slice field, long atMs) {
         if (atMs <= call.nowMs()) {
             hash.remove(field);
             return false;
@@ -164,52 +166,52 @@ public final class HashExpiryCommands implements Family {
         return true;
     }
 
-    final Command httl = reads("httl key" + FIELDS, FAST)
+    final Command httl = reads("httl key" + FIELDS_SYNTAX, FAST)
             .does("Returns the remaining time to live of hash fields in seconds.")
-            .since("7.4.0", PER_FIELD)
+            .since("7.4.0", PER_FIELD_COMPLEXITY)
             .tips("nondeterministic_output")
             .by(this::httl);
 
     /// Replies with an array: for each field the seconds, rounded up; -1 if it does not expire, -2 if there is none.
     void httl(Call call) {
-        replyTimes(call, call.nowMs(), 1000);
+        replyExpiryTimes(call, call.nowMs(), 1000);
     }
 
-    final Command hpttl = reads("hpttl key" + FIELDS, FAST)
+    final Command hpttl = reads("hpttl key" + FIELDS_SYNTAX, FAST)
             .does("Returns the remaining time to live of hash fields in milliseconds.")
-            .since("7.4.0", PER_FIELD)
+            .since("7.4.0", PER_FIELD_COMPLEXITY)
             .tips("nondeterministic_output")
             .by(this::hpttl);
 
     /// Like [#httl(Call)], in milliseconds.
     void hpttl(Call call) {
-        replyTimes(call, call.nowMs(), 1);
+        replyExpiryTimes(call, call.nowMs(), 1);
     }
 
-    final Command hexpiretime = reads("hexpiretime key" + FIELDS, FAST)
+    final Command hexpiretime = reads("hexpiretime key" + FIELDS_SYNTAX, FAST)
             .does("Returns the expiry time of hash fields, in seconds since 1970.")
-            .since("7.4.0", PER_FIELD)
+            .since("7.4.0", PER_FIELD_COMPLEXITY)
             .by(this::hexpiretime);
 
     /// Like [#httl(Call)], in seconds since 1970.
     void hexpiretime(Call call) {
-        replyTimes(call, 0, 1000);
+        replyExpiryTimes(call, 0, 1000);
     }
 
-    final Command hpexpiretime = reads("hpexpiretime key" + FIELDS, FAST)
+    final Command hpexpiretime = reads("hpexpiretime key" + FIELDS_SYNTAX, FAST)
             .does("Returns the expiry time of hash fields, in milliseconds since 1970.")
-            .since("7.4.0", PER_FIELD)
+            .since("7.4.0", PER_FIELD_COMPLEXITY)
             .by(this::hpexpiretime);
 
     /// Like [#httl(Call)], in milliseconds since 1970.
     void hpexpiretime(Call call) {
-        replyTimes(call, 0, 1);
+        replyExpiryTimes(call, 0, 1);
     }
 
-    private static void replyTimes(Call call, long sinceMs, int unitMs) {
+    private static void replyExpiryTimes(Call call, long sinceMs, int unitMs) {
         var hash = call.hashes();
         hash.open(call.at(1));
-        int first = firstField(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
+        int first = parseFirstFieldIndex(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
         call.reply().array(call.count() - first);
         for (int i = first; i < call.count(); i++) {
             long at = hash.expiresAt(call.at(i));
@@ -217,16 +219,16 @@ public final class HashExpiryCommands implements Family {
         }
     }
 
-    final Command hpersist = writes("hpersist key" + FIELDS, FAST)
+    final Command hpersist = writes("hpersist key" + FIELDS_SYNTAX, FAST)
             .does("Removes the expiry time of hash fields.")
-            .since("7.4.0", PER_FIELD)
+            .since("7.4.0", PER_FIELD_COMPLEXITY)
             .by(this::hpersist);
 
     /// Replies with an array: for each field 1, or -1 if it had no expiry time, or -2 if there is no such field.
     void hpersist(Call call) {
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        int first = firstField(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
+        int first = parseFirstFieldIndex(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
         reserveCopies(call, first, Strings.NO_EXPIRY);
         call.reply().array(call.count() - first);
         for (int i = first; i < call.count(); i++) {
@@ -236,9 +238,9 @@ public final class HashExpiryCommands implements Family {
         hash.finishChanges(Event.HPERSIST);
     }
 
-    final Command hgetex = writes("hgetex key [" + EXPIRY + "|PERSIST]" + FIELDS, FAST)
+    final Command hgetex = writes("hgetex key [" + EXPIRY_SYNTAX + "|PERSIST]" + FIELDS_SYNTAX, FAST)
             .does("Returns the values of hash fields, and sets or removes their expiry time.")
-            .since("8.0.0", PER_FIELD)
+            .since("8.0.0", PER_FIELD_COMPLEXITY)
             .keyAccess(KeyAccess.EXCHANGES)
             .by(this::hgetex);
 
@@ -250,13 +252,13 @@ public final class HashExpiryCommands implements Family {
         var option = call.optionsFrom(2);
         option.next();
         boolean persists = option.is("PERSIST");
-        boolean expires = ExpiryParser.isGiven(option);
-        long at = expires ? readTime(call, option) : Strings.NO_EXPIRY;
-        int first = firstField(call, persists ? 3 : expires ? 4 : 2, CommandException.NUMFIELDS_NOT_POSITIVE);
+        boolean expires = ExpiryParser.isExpiryOption(option);
+        long at = expires ? parseExpiryMs(call, option) : Strings.NO_EXPIRY;
+        int first = parseFirstFieldIndex(call, persists ? 3 : expires ? 4 : 2, CommandException.NUMFIELDS_NOT_POSITIVE);
         if (expires) {
             call.requireMemory(0);
         }
-        HashCommands.expectValues(call, hash, first);
+        HashCommands.expectReplyOfValues(call, hash, first);
         if (expires || persists) {
             reserveCopies(call, first, at);
         }
@@ -267,24 +269,24 @@ public final class HashExpiryCommands implements Family {
             if (persists && hash.persist(call.at(i))) {
                 changed.add(i);
             } else if (expires && hash.has(call.at(i))) {
-                expire(call, hash, call.at(i), at);
+                expireOrDeleteField(call, hash, call.at(i), at);
                 changed.add(i);
             }
         }
         if (expires) {
-            changed.endExpiry(hash, at);
+            changed.journalAndNotifyExpiry(hash, at);
         } else {
-            changed.end(hash, JournalKeywords.HPERSIST, Event.HPERSIST);
+            changed.journalAndNotify(hash, JournalKeywords.HPERSIST, Event.HPERSIST);
         }
     }
 
     final Command hsetex = writes(
-                    "hsetex key [NX|XX] [FNX|FXX] [" + EXPIRY
+                    "hsetex key [NX|XX] [FNX|FXX] [" + EXPIRY_SYNTAX
                             + "|KEEPTTL] FIELDS numfields:integer <field value> [field value ...]",
                     GROWS,
                     FAST)
             .does("Sets hash fields together with their expiry time.")
-            .since("8.0.0", PER_FIELD)
+            .since("8.0.0", PER_FIELD_COMPLEXITY)
             .by(this::hsetex);
 
     /// Replies with 1, or with 0 if the condition did not hold: NX needs a missing key, XX an existing one; FNX
@@ -294,9 +296,9 @@ public final class HashExpiryCommands implements Family {
         var setting = new HsetexArguments(call);
         var hash = call.hashes();
         boolean exists = hash.openForWrite(call.at(1));
-        boolean holds = setting.holds(hash, exists);
+        boolean holds = setting.conditionHolds(hash, exists);
         if (holds) {
-            setting.apply(hash);
+            setting.setFields(hash);
         }
         call.reply().integer(holds ? 1 : 0);
     }
@@ -304,7 +306,7 @@ public final class HashExpiryCommands implements Family {
     /// The index of the first field: after FIELDS, which is at `index`, and the number of fields.
     ///
     /// @throws CommandException if these are missing, or the number does not match the arguments
-    static int firstField(Call call, int index, CommandException notPositive) {
+    static int parseFirstFieldIndex(Call call, int index, CommandException errorIfNotPositive) {
         if (index >= call.count() || !call.at(index).is("FIELDS")) {
             throw CommandException.FIELDS_MISSING;
         }
@@ -313,7 +315,7 @@ public final class HashExpiryCommands implements Family {
         }
         var count = call.at(index + 1);
         if (!count.isLong() || count.toLong() < 1) {
-            throw notPositive;
+            throw errorIfNotPositive;
         }
         if (count.toLong() != call.count() - index - 2) {
             throw CommandException.NUMFIELDS_MISMATCH;
@@ -322,16 +324,16 @@ public final class HashExpiryCommands implements Family {
     }
 
     /// The time given by the current option (EX, PX, EXAT, PXAT) and the argument after it.
-    static long readTime(Call call, Options options) {
+    static long parseExpiryMs(Call call, Options options) {
         var form = ExpiryForm.of(options);
         if (!options.hasMore(1)) {
             throw CommandException.MISSING_EXPIRE;
         }
-        return time(call, options.nextLong(), form);
+        return toFieldExpiryMs(call, options.nextLong(), form);
     }
 
     /// Milliseconds since 1970.
-    private static long time(Call call, long amount, ExpiryForm form) {
+    private static long toFieldExpiryMs(Call call, long amount, ExpiryForm form) {
         if (amount < 0) {
             throw CommandException.NEGATIVE_EXPIRE;
         }
@@ -345,32 +347,32 @@ public final class HashExpiryCommands implements Family {
     /// The fields that a call changed, as they are journalled.
     private static final class Changed {
         private final Call call;
-        private final int[] arguments;
+        private final int[] argumentIndexes;
         private int count;
 
-        Changed(Call call, int first) {
+        Changed(Call call, int firstFieldIndex) {
             this.call = call;
-            this.arguments = new int[call.count() - first];
+            this.argumentIndexes = new int[call.count() - firstFieldIndex];
         }
 
-        void add(int argument) {
-            arguments[count++] = argument;
+        void add(int argumentIndex) {
+            argumentIndexes[count++] = argumentIndex;
         }
 
         /// Journals and reports that the fields were given an expiry time, or were deleted if that time has passed.
-        void endExpiry(Hashes hash, long atMs) {
+        void journalAndNotifyExpiry(Hashes hash, long atMs) {
             if (atMs <= call.nowMs()) {
-                end(hash, JournalKeywords.HDEL, Event.HDEL);
+                journalAndNotify(hash, JournalKeywords.HDEL, Event.HDEL);
             } else {
-                end(hash, JournalKeywords.HPEXPIREAT, Event.HEXPIRE, atMs);
+                journalAndNotify(hash, JournalKeywords.HPEXPIREAT, Event.HEXPIRE, atMs);
             }
         }
 
-        void end(Hashes hash, Slice command, Event event) {
-            end(hash, command, event, Strings.NO_EXPIRY);
+        void journalAndNotify(Hashes hash, Slice command, Event event) {
+            journalAndNotify(hash, command, event, Strings.NO_EXPIRY);
         }
 
-        private void end(Hashes hash, Slice command, Event event, long atMs) {
+        private void journalAndNotify(Hashes hash, Slice command, Event event, long atMs) {
             if (count == 0) {
                 return;
             }
@@ -388,7 +390,7 @@ public final class HashExpiryCommands implements Family {
                 record.bulk(count);
             }
             for (int i = 0; i < count; i++) {
-                record.bulk(call.at(arguments[i]));
+                record.bulk(call.at(argumentIndexes[i]));
             }
         }
     }

@@ -12,12 +12,12 @@ import io.redpoll.node.store.Strings;
 final class HsetexArguments {
     private final Call call;
     private boolean onlyNewKey;
-    private boolean onlyOldKey;
+    private boolean onlyExistingKey;
     private boolean onlyNewFields;
-    private boolean onlyOldFields;
+    private boolean onlyExistingFields;
     private boolean keepsExpiry;
-    private long at = Strings.NO_EXPIRY;
-    private final int first;
+    private long expiresAtMs = Strings.NO_EXPIRY;
+    private final int firstFieldIndex;
 
     /// @throws CommandException if the arguments are not valid
     HsetexArguments(Call call) {
@@ -25,31 +25,31 @@ final class HsetexArguments {
         var options = call.optionsFrom(2);
         while (options.next() && !options.is("FIELDS")) {
             if (options.is("NX") || options.is("XX")) {
-                if (onlyNewKey || onlyOldKey) {
+                if (onlyNewKey || onlyExistingKey) {
                     throw CommandException.SYNTAX;
                 }
                 onlyNewKey = options.is("NX");
-                onlyOldKey = !onlyNewKey;
+                onlyExistingKey = !onlyNewKey;
             } else if (options.is("FNX") || options.is("FXX")) {
-                if (onlyNewFields || onlyOldFields) {
+                if (onlyNewFields || onlyExistingFields) {
                     throw CommandException.SEVERAL_FIELD_CONDITIONS;
                 }
                 onlyNewFields = options.is("FNX");
-                onlyOldFields = !onlyNewFields;
-            } else if (options.is("KEEPTTL") || ExpiryParser.isGiven(options)) {
-                if (keepsExpiry || expires()) {
+                onlyExistingFields = !onlyNewFields;
+            } else if (options.is("KEEPTTL") || ExpiryParser.isExpiryOption(options)) {
+                if (keepsExpiry || hasExpiry()) {
                     throw CommandException.SEVERAL_FIELD_EXPIRIES;
                 }
                 keepsExpiry = options.is("KEEPTTL");
-                at = keepsExpiry ? at : HashExpiryCommands.readTime(call, options);
+                expiresAtMs = keepsExpiry ? expiresAtMs : HashExpiryCommands.parseExpiryMs(call, options);
             } else {
                 throw CommandException.error("unknown argument: " + options.current());
             }
         }
-        first = firstPair(call, options);
+        firstFieldIndex = parseFirstFieldIndex(call, options);
     }
 
-    private static int firstPair(Call call, Options fields) {
+    private static int parseFirstFieldIndex(Call call, Options fields) {
         if (!fields.hasMore(3)) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }
@@ -64,17 +64,17 @@ final class HsetexArguments {
         return first;
     }
 
-    private boolean expires() {
-        return at != Strings.NO_EXPIRY;
+    private boolean hasExpiry() {
+        return expiresAtMs != Strings.NO_EXPIRY;
     }
 
     /// Whether the condition holds for the opened hash.
-    boolean holds(Hashes hash, boolean exists) {
-        if ((onlyNewKey && exists) || (onlyOldKey && !exists)) {
+    boolean conditionHolds(Hashes hash, boolean keyExists) {
+        if ((onlyNewKey && keyExists) || (onlyExistingKey && !keyExists)) {
             return false;
         }
-        for (int i = first; (onlyNewFields || onlyOldFields) && i < call.count(); i += 2) {
-            if (hash.has(call.at(i)) != onlyOldFields) {
+        for (int i = firstFieldIndex; (onlyNewFields || onlyExistingFields) && i < call.count(); i += 2) {
+            if (hash.has(call.at(i)) != onlyExistingFields) {
                 return false;
             }
         }
@@ -82,56 +82,56 @@ final class HsetexArguments {
     }
 
     /// Sets the fields, journals the change and notifies other clients.
-    void apply(Hashes hash) {
-        for (int i = first; i < call.count(); i += 2) {
-            if (keepsExpiry || expires()) {
+    void setFields(Hashes hash) {
+        for (int i = firstFieldIndex; i < call.count(); i += 2) {
+            if (keepsExpiry || hasExpiry()) {
                 hash.putKeepingExpiry(call.at(i), call.at(i + 1));
             } else {
                 hash.put(call.at(i), call.at(i + 1));
             }
         }
-        if (!expires()) {
+        if (!hasExpiry()) {
             hash.finishChanges(Event.HSET);
-            journalSetting();
+            journalHsetex();
             return;
         }
-        for (int i = first; i < call.count(); i += 2) {
+        for (int i = firstFieldIndex; i < call.count(); i += 2) {
             if (hash.has(call.at(i))) {
-                HashExpiryCommands.expire(call, hash, call.at(i), at);
+                HashExpiryCommands.expireOrDeleteField(call, hash, call.at(i), expiresAtMs);
             }
         }
-        if (at <= call.nowMs()) {
+        if (expiresAtMs <= call.nowMs()) {
             hash.finishChanges(Event.HSET, Event.HDEL);
-            journalRemoval();
+            journalHdel();
         } else {
             hash.finishChanges(Event.HSET, Event.HEXPIRE);
-            journalSetting();
+            journalHsetex();
         }
     }
 
-    private void journalSetting() {
-        var record = call.journalAs(4 + (keepsExpiry ? 1 : 0) + (expires() ? 2 : 0) + call.count() - first);
+    private void journalHsetex() {
+        var record = call.journalAs(4 + (keepsExpiry ? 1 : 0) + (hasExpiry() ? 2 : 0) + call.count() - firstFieldIndex);
         record.bulk(JournalKeywords.HSETEX);
         record.bulk(call.at(1));
         if (keepsExpiry) {
             record.bulk(JournalKeywords.KEEPTTL);
         }
-        if (expires()) {
+        if (hasExpiry()) {
             record.bulk(JournalKeywords.PXAT);
-            record.bulk(at);
+            record.bulk(expiresAtMs);
         }
         record.bulk(JournalKeywords.FIELDS);
-        record.bulk((call.count() - first) / 2);
-        for (int i = first; i < call.count(); i++) {
+        record.bulk((call.count() - firstFieldIndex) / 2);
+        for (int i = firstFieldIndex; i < call.count(); i++) {
             record.bulk(call.at(i));
         }
     }
 
-    private void journalRemoval() {
-        var record = call.journalAs(2 + (call.count() - first) / 2);
+    private void journalHdel() {
+        var record = call.journalAs(2 + (call.count() - firstFieldIndex) / 2);
         record.bulk(JournalKeywords.HDEL);
         record.bulk(call.at(1));
-        for (int i = first; i < call.count(); i += 2) {
+        for (int i = firstFieldIndex; i < call.count(); i += 2) {
             record.bulk(call.at(i));
         }
     }

@@ -19,8 +19,8 @@ import io.redpoll.node.store.InvalidHyperLogLogException;
 
 /// HyperLogLogs: estimate the number of different elements in little memory.
 public final class HyperLogLogCommands implements Family {
-    private static final int REGISTERS = 16384;
-    private static final int STEPS_TO_MERGE = 100;
+    private static final int REGISTER_COUNT = 16384;
+    private static final int STEPS_PER_MERGED_KEY = 100;
 
     @Override
     public Group group() {
@@ -31,12 +31,12 @@ public final class HyperLogLogCommands implements Family {
             .does("Adds elements to a HyperLogLog, and creates it if necessary.")
             .since("2.8.9", "O(1) for each element")
             .keyAccess(KeyAccess.INSERTS)
-            .by(named(this::pfadd));
+            .by(withErrorTranslation(this::pfadd));
 
     /// Replies with 1 if the estimate may have changed or the key is new, else 0.
     void pfadd(Call call) {
         var sketches = call.hyperLogLogs();
-        open(call);
+        openSketch(call);
         call.expectWork(sketches.stepsToRaiseRegisters(call.count() - 2));
         for (int i = 2; i < call.count(); i++) {
             sketches.add(call.at(i));
@@ -45,7 +45,7 @@ public final class HyperLogLogCommands implements Family {
         journal(call);
     }
 
-    private static void open(Call call) {
+    private static void openSketch(Call call) {
         call.hyperLogLogs().open(call.at(1));
         if (call.isFromJournal()) {
             call.hyperLogLogs().useReplaySparseLimit();
@@ -64,7 +64,7 @@ public final class HyperLogLogCommands implements Family {
             .does("Estimates the number of different elements in one or several HyperLogLogs.")
             .since("2.8.9", "O(1) if the estimate is cached, else O(N) for N keys, with a large factor")
             .keyAccess(KeyAccess.KEEPS)
-            .by(named(this::pfcount));
+            .by(withErrorTranslation(this::pfcount));
 
     /// Replies with the estimate; 0 if there is no key. A master caches the estimate for a single key in the
     /// value, and journals that as SETRANGE.
@@ -76,7 +76,7 @@ public final class HyperLogLogCommands implements Family {
             call.reply().integer(mayCache ? sketches.countAndCache(call.at(1)) : sketches.count(call.at(1)));
             return;
         }
-        call.expectWork((long) STEPS_TO_MERGE * call.count());
+        call.expectWork((long) STEPS_PER_MERGED_KEY * call.count());
         sketches.begin();
         for (int i = 1; i < call.count(); i++) {
             sketches.addToUnion(call.at(i), false);
@@ -88,17 +88,17 @@ public final class HyperLogLogCommands implements Family {
             .does("Merges HyperLogLogs into one.")
             .since("2.8.9", "O(N) where N is the number of keys, with a large factor")
             .keyAccess(KeyAccess.MERGES, KeyAccess.READS)
-            .by(named(this::pfmerge));
+            .by(withErrorTranslation(this::pfmerge));
 
     /// Replies with OK.
     void pfmerge(Call call) {
         var sketches = call.hyperLogLogs();
-        call.expectWork((long) STEPS_TO_MERGE * call.count());
+        call.expectWork((long) STEPS_PER_MERGED_KEY * call.count());
         sketches.begin();
         for (int i = 1; i < call.count(); i++) {
             sketches.addToUnion(call.at(i), true);
         }
-        open(call);
+        openSketch(call);
         call.expectWork(sketches.stepsToMerge());
         sketches.mergeUnionInto(call.at(1));
         journal(call);
@@ -109,7 +109,7 @@ public final class HyperLogLogCommands implements Family {
             .does("Shows how a HyperLogLog is encoded: GETREG, DECODE, ENCODING, TODENSE.")
             .since("2.8.9", "N/A")
             .keyAccess(KeyAccess.KEEPS)
-            .by(named(this::pfdebug));
+            .by(withErrorTranslation(this::pfdebug));
 
     /// GETREG makes the HyperLogLog dense and replies with its registers, DECODE with the codes of a sparse one,
     /// ENCODING with `dense` or `sparse`, and TODENSE with 1 if it was sparse, else 0.
@@ -123,8 +123,8 @@ public final class HyperLogLogCommands implements Family {
         boolean isDense = sketches.isDense(key);
         if (word.is("GETREG")) {
             sketches.toDense(key);
-            call.reply().array(REGISTERS);
-            for (int i = 0; i < REGISTERS; i++) {
+            call.reply().array(REGISTER_COUNT);
+            for (int i = 0; i < REGISTER_COUNT; i++) {
                 call.reply().integer(sketches.denseRegister(key, i));
             }
         } else if (word.is("DECODE")) {
@@ -157,7 +157,7 @@ public final class HyperLogLogCommands implements Family {
     }
 
     /// Wraps a handler, to convert the store's exception for an invalid HyperLogLog to the error that clients expect.
-    private static Handler named(Handler handler) {
+    private static Handler withErrorTranslation(Handler handler) {
         return call -> {
             try {
                 handler.run(call);

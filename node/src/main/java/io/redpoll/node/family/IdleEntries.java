@@ -21,44 +21,45 @@ final class IdleEntries {
 
     /// A pending entry before it is claimed.
     ///
-    /// @param count how often it was delivered
-    record Idle(StreamId id, long deliveredMs, long count) {}
+    /// @param deliveryCount how often it was delivered
+    record Idle(StreamId id, long deliveredMs, long deliveryCount) {}
 
     private static final Comparator<Idle> OLDEST_FIRST = Comparator.comparingLong(Idle::deliveredMs)
             .thenComparing((one, other) -> one.id.isBefore(other.id) ? -1 : 1);
 
     /// How soon to check again if no entry is pending. Usually the next entry is delivered to a client that also checks
     /// for idle entries, but XCLAIM can make an old entry pending.
-    private static final long NONE_PENDING_MS = 1000;
+    private static final long RECHECK_IF_NONE_PENDING_MS = 1000;
 
-    private final PriorityQueue<Idle> found = new PriorityQueue<>(OLDEST_FIRST.reversed());
-    private final long nextMs;
+    private final PriorityQueue<Idle> foundEntries = new PriorityQueue<>(OLDEST_FIRST.reversed());
+    private final long untilNextIdleMs;
 
     /// Finds the pending entries that were delivered at least `minIdleMs` ago, and still exist.
     ///
-    /// @param wanted the maximum number of entries; 0 for no limit
-    IdleEntries(Streams stream, StreamGroup group, long minIdleMs, long wanted) {
-        int limit = (int) (wanted == 0 ? ENTRIES_MAX : Math.min(wanted, ENTRIES_MAX));
+    /// @param entriesMax the maximum number of entries; 0 for no limit
+    IdleEntries(Streams stream, StreamGroup group, long minIdleMs, long entriesMax) {
+        int limit = (int) (entriesMax == 0 ? ENTRIES_MAX : Math.min(entriesMax, ENTRIES_MAX));
         long nowMs = stream.nowMs();
-        boolean isAny = isAny(stream, group, minIdleMs);
+        boolean isAny = hasIdleEntry(stream, group, minIdleMs);
         long fromMs = group.earliestDeliveryMs();
-        nextMs = fromMs == Long.MAX_VALUE ? Math.max(minIdleMs, NONE_PENDING_MS) : fromMs + minIdleMs - nowMs;
+        untilNextIdleMs =
+                fromMs == Long.MAX_VALUE ? Math.max(minIdleMs, RECHECK_IF_NONE_PENDING_MS) : fromMs + minIdleMs - nowMs;
         if (!isAny) {
             return;
         }
-        for (var pending = pending(stream, group); pending.next(); ) {
+        for (var pending = untrimmedPendingEntries(stream, group); pending.next(); ) {
             if (nowMs - pending.deliveredMs() < minIdleMs) {
                 continue;
             }
-            var last = found.size() < limit ? null : found.peek();
+            var last = foundEntries.size() < limit ? null : foundEntries.peek();
             if (last != null && pending.deliveredMs() >= last.deliveredMs) {
                 continue;
             }
             var id = pending.id();
             if (stream.hasEntry(id)) {
-                found.add(new Idle(id, pending.deliveredMs(), pending.deliveryCount()));
-                if (found.size() > limit) {
-                    found.poll();
+                foundEntries.add(new Idle(id, pending.deliveredMs(), pending.deliveryCount()));
+                if (foundEntries.size() > limit) {
+                    foundEntries.poll();
                 }
             }
         }
@@ -66,13 +67,13 @@ final class IdleEntries {
 
     /// Whether any existing entry has been idle for `minIdleMs`. If not, the group caches the oldest delivery time of
     /// its more recent pending entries, so that the next calls need not scan all of them.
-    static boolean isAny(Streams stream, StreamGroup group, long minIdleMs) {
+    static boolean hasIdleEntry(Streams stream, StreamGroup group, long minIdleMs) {
         long nowMs = stream.nowMs();
         if (nowMs - group.earliestDeliveryMs() < minIdleMs) {
             return false;
         }
         long fromMs = Long.MAX_VALUE;
-        for (var pending = pending(stream, group); pending.next(); ) {
+        for (var pending = untrimmedPendingEntries(stream, group); pending.next(); ) {
             if (nowMs - pending.deliveredMs() < minIdleMs) {
                 fromMs = Math.min(fromMs, pending.deliveredMs());
             } else if (stream.hasEntry(pending.id())) {
@@ -85,24 +86,24 @@ final class IdleEntries {
 
     /// The pending entries from the stream's first entry on. This skips the pending entries that were trimmed from the
     /// stream, of which there may be very many.
-    private static PendingEntries pending(Streams stream, StreamGroup group) {
+    private static PendingEntries untrimmedPendingEntries(Streams stream, StreamGroup group) {
         var content = stream.content();
         return stream.groups().pendingFrom(group, content.length() == 0 ? StreamId.MAX : content.firstId());
     }
 
     boolean isEmpty() {
-        return found.isEmpty();
+        return foundEntries.isEmpty();
     }
 
     /// The entries, beginning with the one that was delivered longest ago.
     List<Idle> oldestFirst() {
-        var sorted = new ArrayList<>(found);
+        var sorted = new ArrayList<>(foundEntries);
         sorted.sort(OLDEST_FIRST);
         return sorted;
     }
 
     /// If no idle entry was found: the milliseconds until there can be one.
-    long nextMs() {
-        return nextMs;
+    long untilNextIdleMs() {
+        return untilNextIdleMs;
     }
 }

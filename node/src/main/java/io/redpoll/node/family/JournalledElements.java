@@ -7,44 +7,46 @@ import io.redpoll.proto.resp.RespWriter;
 /// Journals any number of elements as a series of commands of limited size, because replay needs heap memory for each
 /// argument of a command. Use it before changing anything: the record may be refused.
 final class JournalledElements {
-    private static final int ELEMENTS_MAX = 8_000;
-    private static final int STEP_BYTES = 2 << 20;
+    private static final int ELEMENTS_PER_COMMAND_MAX = 8_000;
+    private static final int RESERVATION_STEP_BYTES = 2 << 20;
 
     private final Call call;
     private final Slice command;
     private final Slice key;
-    private final int count;
-    private final int words;
-    private int written;
+    private final int elementCount;
+    private final int argumentsPerElement;
+    private int writtenCount;
     private long reservedBytes;
 
-    /// @param words the number of arguments for each element
-    JournalledElements(Call call, Slice command, Slice key, int count, int words) {
-        call.memory().reserve(2L * key.length() * (count / ELEMENTS_MAX)); // each command repeats the key
+    /// @param argumentsPerElement the number of arguments for each element
+    JournalledElements(Call call, Slice command, Slice key, int elementCount, int argumentsPerElement) {
+        call.memory()
+                .reserve(2L * key.length() * (elementCount / ELEMENTS_PER_COMMAND_MAX)); // each command repeats the key
         this.call = call;
         this.command = command;
         this.key = key;
-        this.count = count;
-        this.words = words;
+        this.elementCount = elementCount;
+        this.argumentsPerElement = argumentsPerElement;
     }
 
     /// Begins the next element; the caller then writes its words.
-    RespWriter next(Slice element) {
+    RespWriter beginElement(Slice element) {
         call.memory().requireFitsInRecord((long) call.journalRecord().size() + key.length() + element.length());
-        reserve(element);
-        if (written % ELEMENTS_MAX == 0) {
-            var record = call.journalAs(2 + words * Math.min(ELEMENTS_MAX, count - written));
+        reserveMemoryFor(element);
+        if (writtenCount % ELEMENTS_PER_COMMAND_MAX == 0) {
+            var record = call.journalAs(
+                    2 + argumentsPerElement * Math.min(ELEMENTS_PER_COMMAND_MAX, elementCount - writtenCount));
             record.bulk(command);
             record.bulk(key);
         }
-        written++;
+        writtenCount++;
         return call.journalRecord();
     }
 
     /// Reserves room for the element, and for two more copies of the record: in a transaction and in the journal.
-    private void reserve(Slice element) {
+    private void reserveMemoryFor(Slice element) {
         long missing = 2L * call.journalRecord().size() + 3L * element.length() - reservedBytes;
-        if (missing >= STEP_BYTES) {
+        if (missing >= RESERVATION_STEP_BYTES) {
             call.memory().reserve(missing);
             reservedBytes += missing;
         }

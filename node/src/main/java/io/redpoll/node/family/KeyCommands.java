@@ -21,16 +21,16 @@ import java.util.function.IntSupplier;
 
 /// Commands for keys of any type.
 public final class KeyCommands implements Family {
-    private static final int BYTES_COPIED_IN_A_STEP = 50;
+    private static final int BYTES_COPIED_PER_STEP = 50;
 
-    private final IntSupplier databases;
-    private final BooleanSupplier isCluster;
+    private final IntSupplier databaseCount;
+    private final BooleanSupplier isClusterEnabled;
 
-    /// @param databases the number of databases
-    /// @param isCluster whether the node is in cluster mode, which has database 0 only
-    public KeyCommands(IntSupplier databases, BooleanSupplier isCluster) {
-        this.databases = databases;
-        this.isCluster = isCluster;
+    /// @param databaseCount the number of databases
+    /// @param isClusterEnabled whether the node is in cluster mode, which has database 0 only
+    public KeyCommands(IntSupplier databaseCount, BooleanSupplier isClusterEnabled) {
+        this.databaseCount = databaseCount;
+        this.isClusterEnabled = isClusterEnabled;
     }
 
     final Command del = writes("del key [key ...]")
@@ -158,18 +158,18 @@ public final class KeyCommands implements Family {
             if (options.is("REPLACE")) {
                 replace = true;
             } else if (options.is("DB") && options.hasMore(1)) {
-                database = databaseAt(call, options.value());
+                database = parseDatabaseIndex(call, options.value());
             } else {
                 throw SYNTAX;
             }
         }
-        if (database != 0 && isCluster.getAsBoolean()) {
+        if (database != 0 && isClusterEnabled.getAsBoolean()) {
             throw CommandException.error("Copying to another database is not allowed in cluster mode");
         }
         if (database == call.session().db() && call.at(1).sameAs(call.at(2))) {
             throw SAME_OBJECT;
         }
-        call.expectWorkOnValue(call.at(1), BYTES_COPIED_IN_A_STEP);
+        call.expectWorkOnValue(call.at(1), BYTES_COPIED_PER_STEP);
         if (call.keys().type(call.at(1)) != Type.STRING) { // the store announces the copy of a string
             long bytes = call.keys().memoryUsageBytes(call.at(1), Long.MAX_VALUE);
             call.memory().reserve(bytes + bytes / 4); // the copy of a tree may be less dense
@@ -180,12 +180,12 @@ public final class KeyCommands implements Family {
     }
 
     private void requireNoCluster(String command) {
-        if (isCluster.getAsBoolean()) {
+        if (isClusterEnabled.getAsBoolean()) {
             throw CommandException.error(command + " is not allowed in cluster mode");
         }
     }
 
-    private int databaseAt(Call call, Slice index) {
+    private int parseDatabaseIndex(Call call, Slice index) {
         if (!index.isLong()) {
             throw CommandException.NOT_AN_INTEGER;
         }
@@ -193,7 +193,7 @@ public final class KeyCommands implements Family {
         if (number != (int) number) {
             throw CommandException.OUT_OF_INT32_RANGE;
         }
-        if (number < 0 || number >= databases.getAsInt()) {
+        if (number < 0 || number >= databaseCount.getAsInt()) {
             throw CommandException.DB_INDEX_OUT_OF_RANGE;
         }
         call.useDatabase((int) number);
@@ -213,7 +213,7 @@ public final class KeyCommands implements Family {
         if (!index.isLong()) {
             throw CommandException.NOT_AN_INTEGER;
         }
-        int database = databaseAt(call, index);
+        int database = parseDatabaseIndex(call, index);
         if (database == call.session().db()) {
             throw SAME_OBJECT;
         }
@@ -235,7 +235,7 @@ public final class KeyCommands implements Family {
         if (!call.at(2).isLong()) {
             throw CommandException.SECOND_DB_INDEX_INVALID;
         }
-        call.control().swapDatabases(databaseAt(call, call.at(1)), databaseAt(call, call.at(2)));
+        call.control().swapDatabases(parseDatabaseIndex(call, call.at(1)), parseDatabaseIndex(call, call.at(2)));
         call.reply().ok();
     }
 }

@@ -22,10 +22,10 @@ import io.redpoll.platform.bytes.Slice;
 
 /// Lists: ordered values, with commands for both ends.
 public final class ListCommands implements Family {
-    private static final int ELEMENTS_COMPARED_IN_A_STEP = 5;
+    private static final int ELEMENTS_COMPARED_PER_STEP = 5;
 
     /// How many elements can be skipped or removed in one step, if their chunks are skipped or removed as a whole.
-    private static final int ELEMENTS_PASSED_IN_A_STEP = 100;
+    private static final int ELEMENTS_SKIPPED_PER_STEP = 100;
 
     @Override
     public Group group() {
@@ -76,7 +76,7 @@ public final class ListCommands implements Family {
 
     /// Replies with the new length, 0 if there is no key.
     void lpushx(Call call) {
-        pushExisting(call, true);
+        pushIfListExists(call, true);
     }
 
     final Command rpushx = writes("rpushx key element [element ...]", GROWS, FAST)
@@ -87,10 +87,10 @@ public final class ListCommands implements Family {
 
     /// Like [#lpushx(Call)].
     void rpushx(Call call) {
-        pushExisting(call, false);
+        pushIfListExists(call, false);
     }
 
-    private static void pushExisting(Call call, boolean atHead) {
+    private static void pushIfListExists(Call call, boolean atHead) {
         if (call.lists().openForWrite(call.at(1))) {
             pushAll(call, atHead);
         } else {
@@ -201,7 +201,7 @@ public final class ListCommands implements Family {
             return;
         }
         long index = call.longAt(2);
-        expectPassing(call, index);
+        expectSeekWork(call, index);
         var element = list.get(index);
         if (element == null) {
             call.reply().nil();
@@ -212,10 +212,10 @@ public final class ListCommands implements Family {
     }
 
     /// Announces the work of finding an element from the nearer end.
-    private static void expectPassing(Call call, long index) {
+    private static void expectSeekWork(Call call, long index) {
         long count = call.lists().count();
         long fromHead = index < 0 ? index + count : index;
-        call.expectWork(Math.min(fromHead, count - fromHead) / ELEMENTS_PASSED_IN_A_STEP);
+        call.expectWork(Math.min(fromHead, count - fromHead) / ELEMENTS_SKIPPED_PER_STEP);
     }
 
     final Command lset = writes("lset key index element", GROWS)
@@ -234,7 +234,7 @@ public final class ListCommands implements Family {
             // Redis cuts the index to 32 bits, but sends it to its replicas and its file unchanged.
             index = (int) call.longAt(2);
         }
-        expectPassing(call, index);
+        expectSeekWork(call, index);
         if (!list.set(index, call.at(3))) {
             throw INDEX_OUT_OF_RANGE;
         }
@@ -259,7 +259,7 @@ public final class ListCommands implements Family {
             call.reply().integer(0);
             return;
         }
-        call.expectWork(list.count() / ELEMENTS_COMPARED_IN_A_STEP);
+        call.expectWork(list.count() / ELEMENTS_COMPARED_PER_STEP);
         if (!list.insert(behind, call.at(3), call.at(4))) {
             call.reply().integer(-1);
         } else {
@@ -283,13 +283,13 @@ public final class ListCommands implements Family {
         }
         var list = call.lists();
         list.openForWrite(call.at(1));
-        call.expectWork(list.count() / ELEMENTS_COMPARED_IN_A_STEP);
-        long removed = list.remove(count >= 0, count == 0 ? Long.MAX_VALUE : magnitude(count), call.at(3));
+        call.expectWork(list.count() / ELEMENTS_COMPARED_PER_STEP);
+        long removed = list.remove(count >= 0, count == 0 ? Long.MAX_VALUE : saturatedAbs(count), call.at(3));
         list.finishChanges(Event.LREM);
         call.reply().integer(removed);
     }
 
-    private static long magnitude(long number) {
+    private static long saturatedAbs(long number) {
         return number == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(number);
     }
 
@@ -305,14 +305,14 @@ public final class ListCommands implements Family {
         var list = call.lists();
         list.open(call.at(1));
         long count = list.count();
-        long first = first(start, count);
-        long last = last(stop, count);
+        long first = normalizeStart(start, count);
+        long last = normalizeStop(stop, count);
         if (first > last) {
             call.reply().array(0);
             return;
         }
         long left = last - first + 1;
-        call.expectWork(left + Math.min(first, count - first) / ELEMENTS_PASSED_IN_A_STEP);
+        call.expectWork(left + Math.min(first, count - first) / ELEMENTS_SKIPPED_PER_STEP);
         call.reply().array((int) left);
         var elements = list.elementsFrom(first);
         do {
@@ -320,11 +320,11 @@ public final class ListCommands implements Family {
         } while (--left > 0 && elements.next());
     }
 
-    private static long first(long index, long count) {
+    private static long normalizeStart(long index, long count) {
         return Math.max(0, index < 0 ? index + count : index);
     }
 
-    private static long last(long index, long count) {
+    private static long normalizeStop(long index, long count) {
         return Math.min(count - 1, index < 0 ? index + count : index);
     }
 
@@ -340,9 +340,9 @@ public final class ListCommands implements Family {
         long stop = call.longAt(3);
         var list = call.lists();
         if (list.openForWrite(call.at(1))) {
-            long first = first(start, list.count());
-            long last = last(stop, list.count());
-            call.expectWork((list.count() - Math.max(0, last - first)) / ELEMENTS_PASSED_IN_A_STEP);
+            long first = normalizeStart(start, list.count());
+            long last = normalizeStop(stop, list.count());
+            call.expectWork((list.count() - Math.max(0, last - first)) / ELEMENTS_SKIPPED_PER_STEP);
             list.trim(first, last);
             list.finishChanges(Event.LTRIM);
         }
@@ -381,9 +381,10 @@ public final class ListCommands implements Family {
         var matches = new Matches(call, Math.abs(rank) - 1, count < 0 ? 1 : count);
         int mark = call.reply().size();
         call.lists().open(call.at(1));
-        call.expectWork(call.lists().count() / ELEMENTS_COMPARED_IN_A_STEP);
+        call.expectWork(call.lists().count() / ELEMENTS_COMPARED_PER_STEP);
         call.lists()
-                .visitMatchingIndexes(call.at(2), rank > 0, compared == 0 ? Long.MAX_VALUE : compared, matches::add);
+                .visitMatchingIndexes(
+                        call.at(2), rank > 0, compared == 0 ? Long.MAX_VALUE : compared, matches::onMatch);
         if (count >= 0) {
             call.reply().insertArrayHeader(mark, matches.count);
         } else if (matches.count == 0) {
@@ -395,19 +396,19 @@ public final class ListCommands implements Family {
     private static final class Matches {
         private final Call call;
         private final long countMax;
-        private long skipped;
+        private long matchesToSkip;
         private int count;
 
         /// @param countMax 0 for all
-        Matches(Call call, long skipped, long countMax) {
+        Matches(Call call, long matchesToSkip, long countMax) {
             this.call = call;
-            this.skipped = skipped;
+            this.matchesToSkip = matchesToSkip;
             this.countMax = countMax;
         }
 
-        boolean add(long index) {
-            if (skipped > 0) {
-                skipped--;
+        boolean onMatch(long index) {
+            if (matchesToSkip > 0) {
+                matchesToSkip--;
                 return true;
             }
             call.reply().integer(index);
@@ -424,8 +425,8 @@ public final class ListCommands implements Family {
 
     /// Replies with the element, nil if the source is missing.
     void lmove(Call call) {
-        boolean fromHead = isLeft(call.at(3));
-        boolean toHead = isLeft(call.at(4));
+        boolean fromHead = parseIsLeft(call.at(3));
+        boolean toHead = parseIsLeft(call.at(4));
         if (!move(call, call.at(1), call.at(2), fromHead, toHead)) {
             call.reply().nil();
         }
@@ -447,7 +448,7 @@ public final class ListCommands implements Family {
     /// Parses LEFT or RIGHT; returns true for LEFT, which is the head.
     ///
     /// @throws CommandException if the word is neither
-    static boolean isLeft(Slice word) {
+    static boolean parseIsLeft(Slice word) {
         if (!word.is("LEFT") && !word.is("RIGHT")) {
             throw SYNTAX;
         }
@@ -473,9 +474,9 @@ public final class ListCommands implements Family {
 
     /// Replies with the key and an array of elements; nil if no key has any. Journalled as LPOP or RPOP.
     void lmpop(Call call) {
-        var many = ManyPop.read(call, 1);
-        for (int i = many.firstKey(); i <= many.lastKey(); i++) {
-            if (many.pop(call, call.at(i))) {
+        var many = ManyPop.parse(call, 1);
+        for (int i = many.firstKeyIndex(); i <= many.lastKeyIndex(); i++) {
+            if (many.tryPopAndReply(call, call.at(i))) {
                 return;
             }
         }
@@ -483,18 +484,18 @@ public final class ListCommands implements Family {
     }
 
     /// The arguments of LMPOP and BLMPOP.
-    record ManyPop(int firstKey, int lastKey, boolean atHead, long count) {
-        /// @param at position of `numkeys`
-        static ManyPop read(Call call, int at) {
-            long keys = call.at(at).isLong() ? call.at(at).toLong() : 0;
+    record ManyPop(int firstKeyIndex, int lastKeyIndex, boolean atHead, long count) {
+        /// @param numkeysIndex position of `numkeys`
+        static ManyPop parse(Call call, int numkeysIndex) {
+            long keys = call.at(numkeysIndex).isLong() ? call.at(numkeysIndex).toLong() : 0;
             if (keys <= 0) {
                 throw NUMKEYS_NOT_POSITIVE;
             }
-            if (keys >= call.count() - at - 1) {
+            if (keys >= call.count() - numkeysIndex - 1) {
                 throw SYNTAX;
             }
-            int where = at + (int) keys + 1;
-            boolean atHead = isLeft(call.at(where));
+            int where = numkeysIndex + (int) keys + 1;
+            boolean atHead = parseIsLeft(call.at(where));
             long count = 0;
             for (var options = call.optionsFrom(where + 1); options.next(); ) {
                 if (!options.is("COUNT") || count != 0 || !options.hasMore(1)) {
@@ -506,11 +507,11 @@ public final class ListCommands implements Family {
                     throw COUNT_NOT_POSITIVE;
                 }
             }
-            return new ManyPop(at + 1, where - 1, atHead, Math.max(1, count));
+            return new ManyPop(numkeysIndex + 1, where - 1, atHead, Math.max(1, count));
         }
 
         /// Removes elements from a key and replies with them; returns false, without a reply, if there are none.
-        boolean pop(Call call, Slice key) {
+        boolean tryPopAndReply(Call call, Slice key) {
             if (!call.lists().openForWrite(key)) {
                 return false;
             }

@@ -11,9 +11,9 @@ import java.util.SplittableRandom;
 
 /// LOLWUT: a picture, because Redis has one.
 public final class LolwutCommands implements Family {
-    private static final int WIRES = 3;
-    private static final int COLUMNS = 60;
-    private static final int MAX = 200;
+    private static final int DEFAULT_WIRES = 3;
+    private static final int DEFAULT_COLUMNS = 60;
+    private static final int DIMENSION_MAX = 200;
 
     /// A redpoll looks left or right, or has its head under a wing.
     private static final String[][] BIRDS = {
@@ -22,11 +22,11 @@ public final class LolwutCommands implements Family {
         {"  __  ", " (__)_", "  \\_/=>"},
     };
 
-    private final String versions;
+    private final String versionLine;
 
-    /// @param versions the text of the last line
-    public LolwutCommands(String versions) {
-        this.versions = versions;
+    /// @param versionLine the text of the last line
+    public LolwutCommands(String versionLine) {
+        this.versionLine = versionLine;
     }
 
     @Override
@@ -49,16 +49,17 @@ public final class LolwutCommands implements Family {
             seed = call.count() > 2 ? call.longAt(2) : seed;
             at = 3;
         }
-        int columns = call.count() > at ? size(call.longAt(at)) : COLUMNS;
-        int wires = call.count() > at + 1 ? size(call.longAt(at + 1)) : WIRES;
-        call.reply().verbatim("txt", picture(new SplittableRandom(seed), columns, wires) + "\n" + versions + "\n");
+        int columns = call.count() > at ? clampDimension(call.longAt(at)) : DEFAULT_COLUMNS;
+        int wires = call.count() > at + 1 ? clampDimension(call.longAt(at + 1)) : DEFAULT_WIRES;
+        call.reply()
+                .verbatim("txt", drawPicture(new SplittableRandom(seed), columns, wires) + "\n" + versionLine + "\n");
     }
 
-    private static int size(long asked) {
-        return Math.clamp(asked, 1, MAX);
+    private static int clampDimension(long asked) {
+        return Math.clamp(asked, 1, DIMENSION_MAX);
     }
 
-    private static String picture(SplittableRandom random, int columns, int wires) {
+    private static String drawPicture(SplittableRandom random, int columns, int wires) {
         var picture = new StringBuilder();
         for (int wire = 0; wire < wires; wire++) {
             var lines = new StringBuilder[] {new StringBuilder(), new StringBuilder(), new StringBuilder()};

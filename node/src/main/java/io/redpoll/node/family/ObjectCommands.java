@@ -17,11 +17,11 @@ import java.util.function.BooleanSupplier;
 
 /// OBJECT: the encoding of a key's value, and how often or when the key was used.
 public final class ObjectCommands implements Family {
-    private final BooleanSupplier countsUses;
+    private final BooleanSupplier isLfuPolicy;
 
-    /// @param countsUses whether the eviction policy counts how often keys are used
-    public ObjectCommands(BooleanSupplier countsUses) {
-        this.countsUses = countsUses;
+    /// @param isLfuPolicy whether the eviction policy counts how often keys are used
+    public ObjectCommands(BooleanSupplier isLfuPolicy) {
+        this.isLfuPolicy = isLfuPolicy;
     }
 
     final Command object = holdsSubcommands("object")
@@ -68,7 +68,7 @@ public final class ObjectCommands implements Family {
     /// Replies with whole seconds, nil if there is no key.
     void objectIdletime(Call call) {
         long seconds = call.keys().idleSeconds(call.at(2));
-        if (seconds >= 0 && countsUses.getAsBoolean()) {
+        if (seconds >= 0 && isLfuPolicy.getAsBoolean()) {
             throw CommandException.LFU_POLICY_SELECTED;
         }
         replyUnlessMissing(call, seconds);
@@ -84,7 +84,7 @@ public final class ObjectCommands implements Family {
     /// Replies with a number from 0 to 255, nil if there is no key.
     void objectFreq(Call call) {
         int uses = call.keys().frequency(call.at(2));
-        if (uses >= 0 && !countsUses.getAsBoolean()) {
+        if (uses >= 0 && !isLfuPolicy.getAsBoolean()) {
             throw CommandException.LFU_POLICY_NOT_SELECTED;
         }
         replyUnlessMissing(call, uses);

@@ -7,21 +7,21 @@ import java.util.concurrent.ThreadLocalRandom;
 /// A random selection of indexes, each at most once (Floyd's algorithm).
 final class RandomChoice {
     private final int count;
-    private final BitSet chosen;
+    private final BitSet chosenIndexes;
 
-    private RandomChoice(int all, int count) {
+    private RandomChoice(int totalCount, int count) {
         this.count = count;
-        this.chosen = new BitSet(all);
+        this.chosenIndexes = new BitSet(totalCount);
     }
 
-    /// Chooses `wanted` of the indexes from 0 to `all` − 1, or all of them if more are wanted.
-    static RandomChoice of(Call call, int all, long wanted) {
-        call.memory().reserveHeap(all / Byte.SIZE);
-        var choice = new RandomChoice(all, (int) Math.min(all, wanted));
+    /// Chooses `wantedCount` of the indexes from 0 to `totalCount` − 1, or all of them if more are wanted.
+    static RandomChoice of(Call call, int totalCount, long wantedCount) {
+        call.memory().reserveHeap(totalCount / Byte.SIZE);
+        var choice = new RandomChoice(totalCount, (int) Math.min(totalCount, wantedCount));
         var random = ThreadLocalRandom.current();
-        for (int i = all - choice.count; i < all; i++) {
+        for (int i = totalCount - choice.count; i < totalCount; i++) {
             int place = random.nextInt(i + 1);
-            choice.chosen.set(choice.chosen.get(place) ? i : place);
+            choice.chosenIndexes.set(choice.chosenIndexes.get(place) ? i : place);
         }
         return choice;
     }
@@ -31,11 +31,11 @@ final class RandomChoice {
     }
 
     /// The first chosen index that is at least `from`; −1 if there is none.
-    int next(int from) {
-        return chosen.nextSetBit(from);
+    int nextChosenIndex(int from) {
+        return chosenIndexes.nextSetBit(from);
     }
 
-    boolean has(int place) {
-        return chosen.get(place);
+    boolean isChosen(int index) {
+        return chosenIndexes.get(index);
     }
 }

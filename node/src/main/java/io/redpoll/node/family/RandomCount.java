@@ -6,13 +6,13 @@ import io.redpoll.node.error.CommandException;
 /// The count argument of SRANDMEMBER, HRANDFIELD and ZRANDMEMBER. A negative count allows repetitions.
 final class RandomCount {
     /// The most elements in a reply with repetitions: even the shortest ones take almost 1 GB.
-    private static final int REPEATED_MAX = 1 << 27;
+    private static final int REPEATED_ELEMENTS_MAX = 1 << 27;
 
     /// The cost of choosing an element and writing it to the reply, in steps.
-    private static final int STEPS_TO_REPEAT = 2;
+    private static final int STEPS_PER_DRAW = 2;
 
     /// If more than one in this many elements is wanted, iterating over all elements is faster than drawing them.
-    private static final int FEW_OF = 16;
+    private static final int ELEMENTS_PER_DRAW_MIN = 16;
 
     private RandomCount() {}
 
@@ -31,21 +31,22 @@ final class RandomCount {
         return count;
     }
 
-    /// Whether `count` different elements of a key should be drawn one by one, instead of iterating over `all` of them.
-    static boolean shouldDrawOneByOne(Call call, long count, int all) {
-        boolean shouldDrawOneByOne = count <= all / FEW_OF;
-        call.expectWork(shouldDrawOneByOne ? count * STEPS_TO_REPEAT : all);
+    /// Whether `count` different elements of a key should be drawn one by one, instead of iterating over
+    /// `totalCount` of them.
+    static boolean shouldDrawOneByOne(Call call, long count, int totalCount) {
+        boolean shouldDrawOneByOne = count <= totalCount / ELEMENTS_PER_DRAW_MIN;
+        call.expectWork(shouldDrawOneByOne ? count * STEPS_PER_DRAW : totalCount);
         return shouldDrawOneByOne;
     }
 
     /// How many elements to return for a negative count, if the key is not empty.
     ///
     /// @throws CommandException `OUT_OF_RANGE` if they do not fit into a reply
-    static int repeated(Call call, long count) {
-        if (count < -REPEATED_MAX) {
+    static int countWithRepeats(Call call, long count) {
+        if (count < -REPEATED_ELEMENTS_MAX) {
             throw CommandException.OUT_OF_RANGE;
         }
-        call.expectWork(-count * STEPS_TO_REPEAT);
+        call.expectWork(-count * STEPS_PER_DRAW);
         return (int) -count;
     }
 }

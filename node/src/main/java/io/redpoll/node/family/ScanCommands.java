@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 /// time, so that other commands can run meanwhile.
 public final class ScanCommands implements Family {
     /// How many keys KEYS looks at before it releases its lock.
-    private static final int STEP = 1000;
+    private static final int KEYS_PER_BATCH = 1000;
 
-    private static final int STEPS_FOR_A_KEY = 2;
+    private static final int STEPS_PER_KEY = 2;
 
     static final int ANY_TYPE = -2;
     private static final int UNKNOWN_TYPE = -3;
@@ -34,10 +34,10 @@ public final class ScanCommands implements Family {
     /// returned at least once.
     void scan(Call call) {
         int[] type = {ANY_TYPE};
-        var options = ScanOptions.read(call, 1, other -> {
+        var options = ScanOptions.parse(call, 1, other -> {
             boolean isType = other.is("TYPE") && other.hasMore(1);
             if (isType) {
-                type[0] = typeOf(other.value());
+                type[0] = parseTypeFilter(other.value());
             }
             return isType;
         });
@@ -45,13 +45,13 @@ public final class ScanCommands implements Family {
         int mark = reply.size();
         var found = new Filter(call, options.pattern(), type[0], reply::bulk);
         long next = call.keys().scan(options.cursor(), options.count(), found);
-        reply.insertArrayHeader(mark, found.count);
+        reply.insertArrayHeader(mark, found.matchCount);
         reply.insertBulk(mark, call.scratch(Long.toUnsignedString(next)));
         reply.insertArrayHeader(mark, 2);
     }
 
     /// The type code for a type name. An unknown name gets a code that matches no key.
-    static int typeOf(Slice name) {
+    static int parseTypeFilter(Slice name) {
         int type = Type.findByName(name);
         return type == Type.NONE ? UNKNOWN_TYPE : type;
     }
@@ -65,15 +65,15 @@ public final class ScanCommands implements Family {
 
     /// Replies with an array of keys, in no order.
     void keys(Call call) {
-        call.expectWork(STEPS_FOR_A_KEY * call.keys().count());
+        call.expectWork(STEPS_PER_KEY * call.keys().count());
         var reply = call.reply();
         int mark = reply.size();
         var found = new Filter(call, new NamePattern(call, call.at(1), false), ANY_TYPE, reply::bulk);
         long cursor = 0;
         do {
-            cursor = call.keys().scan(cursor, STEP, found);
+            cursor = call.keys().scan(cursor, KEYS_PER_BATCH, found);
         } while (cursor != 0);
-        reply.insertArrayHeader(mark, found.count);
+        reply.insertArrayHeader(mark, found.matchCount);
     }
 
     final Command randomkey = reads("randomkey")
@@ -94,20 +94,20 @@ public final class ScanCommands implements Family {
         private final Call call;
         private final @Nullable NamePattern pattern;
         private final int wantedType;
-        private final Consumer<Slice> to;
+        private final Consumer<Slice> matchConsumer;
         private long bytesSeen;
-        private int count;
+        private int matchCount;
 
-        Filter(Call call, @Nullable NamePattern pattern, int wantedType, Consumer<Slice> to) {
+        Filter(Call call, @Nullable NamePattern pattern, int wantedType, Consumer<Slice> matchConsumer) {
             this.call = call;
             this.pattern = pattern;
             this.wantedType = wantedType;
-            this.to = to;
+            this.matchConsumer = matchConsumer;
         }
 
         /// How many keys were passed on.
-        int count() {
-            return count;
+        int matchCount() {
+            return matchCount;
         }
 
         @Override
@@ -115,8 +115,8 @@ public final class ScanCommands implements Family {
             bytesSeen += key.length();
             call.expectBytes(bytesSeen);
             if ((wantedType == ANY_TYPE || wantedType == type) && (pattern == null || pattern.matches(key))) {
-                to.accept(key);
-                count++;
+                matchConsumer.accept(key);
+                matchCount++;
             }
         }
     }

@@ -14,32 +14,32 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param pattern null for all names
 record ScanOptions(long cursor, @Nullable NamePattern pattern, int count) {
-    private static final int COUNT = 10;
+    private static final int DEFAULT_COUNT = 10;
 
     /// Reads the options that only one of these commands has, such as TYPE or NOVALUES.
     @FunctionalInterface
     interface Others {
         /// Reads the current option with its arguments; false if it is not one of these.
-        boolean read(Options options);
+        boolean tryParseOption(Options options);
     }
 
     /// Reads the cursor at an index and the options after it.
-    static ScanOptions read(Call call, int index) {
-        return read(call, index, options -> false);
+    static ScanOptions parse(Call call, int cursorIndex) {
+        return parse(call, cursorIndex, options -> false);
     }
 
-    static ScanOptions read(Call call, int index, Others others) {
-        return read(call, cursor(call.at(index)), index + 1, others);
+    static ScanOptions parse(Call call, int cursorIndex, Others extraOptions) {
+        return parse(call, parseCursor(call.at(cursorIndex)), cursorIndex + 1, extraOptions);
     }
 
     /// Reads only the options, from an index on. For a command whose cursor has another format.
-    static ScanOptions readAfterCursor(Call call, int index, Others others) {
-        return read(call, 0, index, others);
+    static ScanOptions parseAfterCursor(Call call, int index, Others extraOptions) {
+        return parse(call, 0, index, extraOptions);
     }
 
-    private static ScanOptions read(Call call, long cursor, int index, Others others) {
+    private static ScanOptions parse(Call call, long cursor, int index, Others extraOptions) {
         NamePattern pattern = null;
-        int count = COUNT;
+        int count = DEFAULT_COUNT;
         var options = call.optionsFrom(index);
         while (options.next()) {
             if (options.is("MATCH") && options.hasMore(1)) {
@@ -50,15 +50,15 @@ record ScanOptions(long cursor, @Nullable NamePattern pattern, int count) {
                     throw SYNTAX;
                 }
                 count = (int) Math.min(number, Integer.MAX_VALUE);
-            } else if (!others.read(options)) {
-                throw refusal(options);
+            } else if (!extraOptions.tryParseOption(options)) {
+                throw unknownOptionError(options);
             }
         }
         call.expectWork(count);
         return new ScanOptions(cursor, pattern, count);
     }
 
-    private static CommandException refusal(Options options) {
+    private static CommandException unknownOptionError(Options options) {
         if (options.is("NOVALUES")) {
             return CommandException.error("NOVALUES option can only be used in HSCAN");
         }
@@ -68,7 +68,7 @@ record ScanOptions(long cursor, @Nullable NamePattern pattern, int count) {
     /// Parses a cursor, which is an unsigned 64-bit number, as in Redis.
     ///
     /// @throws CommandException if the text is not a cursor
-    static long cursor(Slice text) {
+    static long parseCursor(Slice text) {
         try {
             return Long.parseUnsignedLong(text.toString());
         } catch (NumberFormatException e) {
@@ -76,7 +76,7 @@ record ScanOptions(long cursor, @Nullable NamePattern pattern, int count) {
         }
     }
 
-    boolean shows(Slice name) {
+    boolean matchesPattern(Slice name) {
         return pattern == null || pattern.matches(name);
     }
 }

@@ -14,7 +14,7 @@ final class Score {
     /// The argument at an index as a score.
     ///
     /// @throws io.redpoll.node.error.CommandException `NOT_A_FLOAT`
-    static double at(Call call, int index) {
+    static double parseAt(Call call, int index) {
         var text = call.at(index);
         double score = Doubles.parse(text.address(), text.length());
         if (Double.isNaN(score)) {
@@ -25,30 +25,30 @@ final class Score {
 
     /// Begins a reply of members, each with its score if requested: one flat array in RESP2, an array of pairs in
     /// RESP3.
-    static void begin(Call call, long members, boolean withScores) {
-        call.reply().array((int) (withScores && call.reply().protocol() == 2 ? 2 * members : members));
+    static void begin(Call call, long memberCount, boolean withScores) {
+        call.reply().array((int) (withScores && call.reply().protocol() == 2 ? 2 * memberCount : memberCount));
     }
 
     /// Replies with the current member of a set. A score that is stored as text is copied, because parsing and
     /// formatting it would take a third of the command's time.
-    static void member(Call call, SortedSets set, boolean withScore) {
+    static void replyCurrentMember(Call call, SortedSets set, boolean withScore) {
         var text = withScore ? set.scoreText() : null;
         if (text == null) {
-            member(call, set.member(), withScore ? set.score() : 0, withScore);
+            replyMember(call, set.member(), withScore ? set.score() : 0, withScore);
         } else {
-            name(call, set.member(), withScore);
+            replyMemberName(call, set.member(), withScore);
             call.reply().real(text);
         }
     }
 
-    static void member(Call call, Slice name, double score, boolean withScore) {
-        name(call, name, withScore);
+    static void replyMember(Call call, Slice name, double score, boolean withScore) {
+        replyMemberName(call, name, withScore);
         if (withScore) {
             call.reply().real(score);
         }
     }
 
-    private static void name(Call call, Slice name, boolean withScore) {
+    private static void replyMemberName(Call call, Slice name, boolean withScore) {
         if (withScore && call.reply().protocol() == 3) {
             call.reply().array(2);
         }

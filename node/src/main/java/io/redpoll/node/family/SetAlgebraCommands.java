@@ -18,7 +18,7 @@ import io.redpoll.platform.bytes.Slice;
 
 /// Intersections, unions and differences of sets.
 public final class SetAlgebraCommands implements Family {
-    private static final int STEPS_TO_UNITE = 5;
+    private static final int STEPS_PER_UNION_MEMBER = 5;
 
     /// Receives the members of a result; returns false to stop.
     @FunctionalInterface
@@ -166,29 +166,29 @@ public final class SetAlgebraCommands implements Family {
     }
 
     /// Opens the sets at the given keys. A key of another type causes an error before any reply is written.
-    private static ScoredSources sets(Call call, int first, int keys) {
+    private static ScoredSources openSets(Call call, int firstKeyIndex, int keyCount) {
         var sets = call.sortedSets().beginSources();
-        for (int i = 0; i < keys; i++) {
-            sets.addSet(call.at(first + i), call.command().isWrite);
+        for (int i = 0; i < keyCount; i++) {
+            sets.addSet(call.at(firstKeyIndex + i), call.command().isWrite);
         }
         return sets;
     }
 
-    private static void intersect(Call call, int first, int keys, Members result) {
-        var sets = sets(call, first, keys);
+    private static void intersect(Call call, int firstKeyIndex, int keyCount, Members result) {
+        var sets = openSets(call, firstKeyIndex, keyCount);
         int smallest = 0;
-        for (int i = 1; i < keys; i++) {
+        for (int i = 1; i < keyCount; i++) {
             smallest = sets.memberCount(i) < sets.memberCount(smallest) ? i : smallest;
         }
-        call.expectWork((long) keys * sets.memberCount(smallest));
+        call.expectWork((long) keyCount * sets.memberCount(smallest));
         sets.beginIteration(smallest);
         long bytes = 0;
         while (sets.next()) {
             var member = sets.member();
-            bytes += (long) keys * member.length(); // each set hashes and compares it
+            bytes += (long) keyCount * member.length(); // each set hashes and compares it
             call.expectBytes(bytes);
             boolean isShared = true;
-            for (int i = 0; i < keys && isShared; i++) {
+            for (int i = 0; i < keyCount && isShared; i++) {
                 isShared = i == smallest || sets.has(i, member);
             }
             if (isShared && !result.visit(member)) {
@@ -197,13 +197,13 @@ public final class SetAlgebraCommands implements Family {
         }
     }
 
-    private static void unite(Call call, int first, SetBuilder result) {
-        var sets = sets(call, first, call.count() - first);
+    private static void unite(Call call, int firstKeyIndex, SetBuilder result) {
+        var sets = openSets(call, firstKeyIndex, call.count() - firstKeyIndex);
         long members = 0;
         for (int i = 0; i < sets.sourceCount(); i++) {
             members += sets.memberCount(i);
         }
-        call.expectWork(STEPS_TO_UNITE * members);
+        call.expectWork(STEPS_PER_UNION_MEMBER * members);
         long bytes = 0;
         for (int i = 0; i < sets.sourceCount(); i++) {
             sets.beginIteration(i);
@@ -216,8 +216,8 @@ public final class SetAlgebraCommands implements Family {
         }
     }
 
-    private static void subtract(Call call, int first, Members result) {
-        var sets = sets(call, first, call.count() - first);
+    private static void subtract(Call call, int firstKeyIndex, Members result) {
+        var sets = openSets(call, firstKeyIndex, call.count() - firstKeyIndex);
         call.expectWork((long) sets.sourceCount() * sets.memberCount(0));
         sets.visitDifference(call::expectBytes, result::visit);
     }

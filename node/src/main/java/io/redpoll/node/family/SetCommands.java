@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 /// Sets: members without order, each once. Commands that combine several sets are in [SetAlgebraCommands].
 public final class SetCommands implements Family {
     /// The cost of choosing a random member, replying, journalling and removing it, in steps.
-    private static final int STEPS_TO_POP = 6;
+    private static final int STEPS_PER_POPPED_MEMBER = 6;
 
     @Override
     public Group group() {
@@ -142,14 +142,14 @@ public final class SetCommands implements Family {
     /// is returned at least once.
     void sscan(Call call) {
         var set = call.sets();
-        ScanOptions.cursor(call.at(2));
+        ScanOptions.parseCursor(call.at(2));
         if (!set.open(call.at(1))) {
-            ElementsReply.none(call);
+            ElementsReply.replyEmpty(call);
             return;
         }
-        var options = ScanOptions.read(call, 2);
+        var options = ScanOptions.parse(call, 2);
         var members = new ElementsReply(call, options);
-        members.end(set.scan(options.cursor(), options.count(), members::add));
+        members.finishWithCursor(set.scan(options.cursor(), options.count(), members::add));
     }
 
     final Command smove = writes("smove source:key destination:key member", FAST)
@@ -197,7 +197,7 @@ public final class SetCommands implements Family {
             throw SYNTAX;
         }
         if (call.count() == 3) {
-            popSeveral(call, call.at(1), count(call.at(2)));
+            popSeveral(call, call.at(1), parseCount(call.at(2)));
             return;
         }
         var set = call.sets();
@@ -215,7 +215,7 @@ public final class SetCommands implements Family {
         set.finishChanges(Event.SPOP);
     }
 
-    private static long count(Slice argument) {
+    private static long parseCount(Slice argument) {
         if (!argument.isLong() || argument.toLong() < 0) {
             throw CommandException.NOT_POSITIVE;
         }
@@ -229,21 +229,21 @@ public final class SetCommands implements Family {
             return;
         }
         int wanted = (int) Math.min(count, set.count());
-        call.expectWork((long) STEPS_TO_POP * wanted);
+        call.expectWork((long) STEPS_PER_POPPED_MEMBER * wanted);
         if (wanted < set.count()) {
             try (var chosen = call.setBuilder().begin()) {
-                choose(call, set, wanted, chosen);
-                reply(call, wanted, chosen::elements);
+                chooseRandomMembers(call, set, wanted, chosen);
+                replyPoppedMembers(call, wanted, chosen::elements);
                 var journalled = new JournalledElements(call, JournalKeywords.SREM, key, wanted, 1);
                 for (var each = chosen.elements(); each.next(); ) {
-                    journalled.next(each.name()).bulk(each.name());
+                    journalled.beginElement(each.name()).bulk(each.name());
                 }
                 for (var each = chosen.elements(); each.next(); ) {
                     set.remove(each.name());
                 }
             }
         } else {
-            reply(call, wanted, set::elements);
+            replyPoppedMembers(call, wanted, set::elements);
             set.clear();
             call.journalAs(2).bulk(JournalKeywords.DEL);
             call.journalRecord().bulk(key);
@@ -253,7 +253,7 @@ public final class SetCommands implements Family {
 
     /// Copies `wanted` random members, which must be fewer than the set has. All of them are chosen before the first is
     /// removed, because the reply may still be refused.
-    private static void choose(Call call, Sets set, int wanted, SetBuilder chosen) {
+    private static void chooseRandomMembers(Call call, Sets set, int wanted, SetBuilder chosen) {
         if (wanted <= set.count() / 2) {
             var draws = new DistinctDraws(chosen, wanted);
             while (draws.shouldDraw()) {
@@ -268,14 +268,14 @@ public final class SetCommands implements Family {
         var choice = RandomChoice.of(call, set.count(), wanted);
         var all = set.elements();
         for (int i = 0; all.next(); i++) {
-            if (choice.has(i)) {
+            if (choice.isChosen(i)) {
                 chosen.add(all.name());
             }
         }
     }
 
     /// Replies with members that will be removed.
-    private static void reply(Call call, int count, Supplier<ElementIterator> members) {
+    private static void replyPoppedMembers(Call call, int count, Supplier<ElementIterator> members) {
         long bytes = 0;
         for (var all = members.get(); all.next(); ) {
             bytes += all.name().length();
@@ -312,17 +312,17 @@ public final class SetCommands implements Family {
         if (!set.open(call.at(1)) || count == 0) {
             call.reply().array(0);
         } else if (count < 0) {
-            int shown = RandomCount.repeated(call, count);
+            int shown = RandomCount.countWithRepeats(call, count);
             call.reply().array(shown);
             for (int i = 0; i < shown; i++) {
                 call.reply().bulk(set.randomMember());
             }
         } else {
-            distinct(call, set, count);
+            replyDistinctMembers(call, set, count);
         }
     }
 
-    private static void distinct(Call call, Sets set, long count) {
+    private static void replyDistinctMembers(Call call, Sets set, long count) {
         if (RandomCount.shouldDrawOneByOne(call, count, set.count())) {
             int mark = call.reply().size();
             call.reply().array((int) count);
@@ -345,7 +345,7 @@ public final class SetCommands implements Family {
         call.reply().array(chosen.count());
         var all = set.elements();
         for (int i = 0; all.next(); i++) {
-            if (chosen.has(i)) {
+            if (chosen.isChosen(i)) {
                 call.reply().bulk(all.name());
             }
         }

@@ -7,26 +7,26 @@ import java.nio.charset.StandardCharsets;
 /// For every hash slot, a number that hashes to it as a hash tag: `{3560}` in a key puts the key into slot 0.
 final class SlotTags {
     /// Empty until the first call needs them.
-    private static volatile int[] numbers = {};
+    private static volatile int[] tagBySlot = {};
 
     private SlotTags() {}
 
     /// Whether [#of(int)] returns at once. The first call takes a few tens of milliseconds.
-    static boolean areKnown() {
-        return numbers.length > 0;
+    static boolean areComputed() {
+        return tagBySlot.length > 0;
     }
 
     static int of(int slot) {
-        var known = numbers;
+        var known = tagBySlot;
         if (known.length == 0) {
-            known = find();
-            numbers = known;
+            known = computeTags();
+            tagBySlot = known;
         }
         return known[slot];
     }
 
     /// Tries one number after the other, until every slot has one.
-    private static int[] find() {
+    private static int[] computeTags() {
         var found = new int[HashSlot.COUNT];
         var digits = new NativeBytes();
         int missing = HashSlot.COUNT;

@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Such keys may be in any slot, so all slots are locked. In cluster mode they must be in the slot of the key.
 public final class SortCommands implements Family {
-    private static final int STEPS_FOR_AN_ELEMENT = 8;
+    private static final int STEPS_PER_ELEMENT = 8;
 
-    private static final String OPTIONS =
+    private static final String OPTIONS_SYNTAX =
             " key [BY by-pattern:key] [LIMIT <offset count>] [GET pattern [GET pattern ...]] [ASC|DESC] [ALPHA]";
 
     private final BooleanSupplier isClusterEnabled;
@@ -46,32 +46,32 @@ public final class SortCommands implements Family {
     /// The arguments of a call.
     private static final class SortOptions {
         @Nullable
-        SortPattern by;
+        SortPattern byPattern;
 
-        final List<SortPattern> gets = new ArrayList<>();
-        long offset;
-        long count = -1;
-        boolean descending;
-        boolean alpha;
+        final List<SortPattern> getPatterns = new ArrayList<>();
+        long limitOffset;
+        long limitCount = -1;
+        boolean isDescending;
+        boolean isAlpha;
 
         @Nullable
-        Slice storeAt;
+        Slice destinationKey;
 
         /// The first row to return, once the number of rows is known.
-        int from;
+        int startRow;
 
-        int to;
+        int endRow;
 
         /// Whether the rows are returned in reverse order.
         boolean isReversed;
 
         void clampLimit(int rows) {
-            from = Math.clamp(offset, 0, rows);
-            to = count < 0 ? rows : (int) Math.min(rows, from + Math.min(count, rows));
+            startRow = Math.clamp(limitOffset, 0, rows);
+            endRow = limitCount < 0 ? rows : (int) Math.min(rows, startRow + Math.min(limitCount, rows));
         }
 
-        int values() {
-            long values = (long) (to - from) * Math.max(1, gets.size());
+        int resultValueCount() {
+            long values = (long) (endRow - startRow) * Math.max(1, getPatterns.size());
             if (values > Integer.MAX_VALUE) {
                 throw CommandException.REPLY_TOO_LONG;
             }
@@ -80,7 +80,7 @@ public final class SortCommands implements Family {
 
         /// Whether the elements keep the order in which they are stored.
         boolean keepsOrder() {
-            return by != null && !by.hasStar();
+            return byPattern != null && !byPattern.hasStar();
         }
     }
 
@@ -89,45 +89,45 @@ public final class SortCommands implements Family {
         return Group.LIST;
     }
 
-    final Command sort = writes("sort" + OPTIONS + " [STORE destination:key]", GROWS)
+    final Command sort = writes("sort" + OPTIONS_SYNTAX + " [STORE destination:key]", GROWS)
             .does("Sorts the elements of a list, set or sorted set.")
             .since("1.0.0", "O(N+M*log(M)) where N is the number of elements and M of those returned")
             .keyAccess(KeyAccess.READS, KeyAccess.READS, KeyAccess.REPLACES)
-            .keysFoundBy(SortCommands::keysOfSort)
+            .keysFoundBy(SortCommands::findSortKeys)
             .extraCategories(SET, SORTEDSET, DANGEROUS)
             .usesUndeclaredKeys()
             .by(this::sort);
 
     /// Replies with an array; with STORE, the number of elements stored, journalled as DEL and RPUSH.
     void sort(Call call) {
-        var wanted = read(call, true);
-        try (var rows = rows(call, wanted)) {
-            if (wanted.storeAt == null) {
-                reply(call, wanted, rows);
+        var wanted = parseOptions(call, true);
+        try (var rows = loadSortedRows(call, wanted)) {
+            if (wanted.destinationKey == null) {
+                replyResult(call, wanted, rows);
             } else {
-                store(call, wanted, rows, wanted.storeAt);
+                store(call, wanted, rows, wanted.destinationKey);
             }
         }
     }
 
-    final Command sortRo = reads("sort_ro" + OPTIONS)
+    final Command sortRo = reads("sort_ro" + OPTIONS_SYNTAX)
             .does("Sorts the elements of a list, set or sorted set. Cannot store the result.")
             .since("7.0.0", "O(N+M*log(M)) where N is the number of elements and M of those returned")
-            .keysFoundBy(SortCommands::keyOfSortRo)
+            .keysFoundBy(SortCommands::findSortRoKey)
             .extraCategories(SET, SORTEDSET, DANGEROUS)
             .usesUndeclaredKeys()
             .by(this::sortRo);
 
     /// Replies with an array.
     void sortRo(Call call) {
-        var wanted = read(call, false);
-        try (var rows = rows(call, wanted)) {
-            reply(call, wanted, rows);
+        var wanted = parseOptions(call, false);
+        try (var rows = loadSortedRows(call, wanted)) {
+            replyResult(call, wanted, rows);
         }
     }
 
     /// Finds the keys of SORT: the source, and the key after the last STORE.
-    private static boolean keysOfSort(Arguments call, KeyPositions into) {
+    private static boolean findSortKeys(Arguments call, KeyPositions into) {
         into.add(1, KeyAccess.READS);
         int store = 0;
         for (int i = 2; i < call.count(); i++) {
@@ -147,38 +147,38 @@ public final class SortCommands implements Family {
     }
 
     /// SORT_RO has no option STORE: what follows the word is not a key, and the command replies with an error.
-    private static boolean keyOfSortRo(Arguments call, KeyPositions into) {
+    private static boolean findSortRoKey(Arguments call, KeyPositions into) {
         into.add(1, KeyAccess.READS);
         return true;
     }
 
-    private SortOptions read(Call call, boolean mayStore) {
+    private SortOptions parseOptions(Call call, boolean mayStore) {
         call.requireArgumentsFitHeap(2);
         var wanted = new SortOptions();
         var options = call.optionsFrom(2);
         while (options.next()) {
             if (options.is("ASC")) {
-                wanted.descending = false;
+                wanted.isDescending = false;
             } else if (options.is("DESC")) {
-                wanted.descending = true;
+                wanted.isDescending = true;
             } else if (options.is("ALPHA")) {
-                wanted.alpha = true;
+                wanted.isAlpha = true;
             } else if (options.is("LIMIT") && options.hasMore(2)) {
-                wanted.offset = options.nextLong();
-                wanted.count = options.nextLong();
+                wanted.limitOffset = options.nextLong();
+                wanted.limitCount = options.nextLong();
             } else if (mayStore && options.is("STORE") && options.hasMore(1)) {
-                wanted.storeAt = options.value();
+                wanted.destinationKey = options.value();
             } else if (options.is("BY") && options.hasMore(1)) {
-                wanted.by = new SortPattern(options.value());
-                requireSameSlot(call, wanted.by, "BY");
-                if (wanted.by.hasStar()) {
-                    requireRightToReadAll(call, "BY");
+                wanted.byPattern = new SortPattern(options.value());
+                requireSameSlot(call, wanted.byPattern, "BY");
+                if (wanted.byPattern.hasStar()) {
+                    requireReadAccessToAllKeys(call, "BY");
                 }
             } else if (options.is("GET") && options.hasMore(1)) {
                 var get = new SortPattern(options.value());
                 requireSameSlot(call, get, "GET");
-                requireRightToReadAll(call, "GET");
-                wanted.gets.add(get);
+                requireReadAccessToAllKeys(call, "GET");
+                wanted.getPatterns.add(get);
             } else {
                 throw SYNTAX;
             }
@@ -187,7 +187,8 @@ public final class SortCommands implements Family {
     }
 
     private void requireSameSlot(Call call, SortPattern pattern, String option) {
-        if (isClusterEnabled.getAsBoolean() && !pattern.staysIn(call.at(1).slot())) {
+        if (isClusterEnabled.getAsBoolean()
+                && !pattern.namesOnlyKeysInSlot(call.at(1).slot())) {
             throw CommandException.error(
                     option + " option of SORT denied in Cluster mode when keys formed by the pattern"
                             + " may be in different slots.");
@@ -196,14 +197,14 @@ public final class SortCommands implements Family {
 
     /// Refuses options that read other keys, unless the user may read every key: these keys are not known before the
     /// elements are read.
-    private static void requireRightToReadAll(Call call, String option) {
+    private static void requireReadAccessToAllKeys(Call call, String option) {
         if (!Authorization.mayReadEveryKey(call)) {
             throw CommandException.error(option + " option of SORT denied due to insufficient ACL permissions.");
         }
     }
 
     /// Sorts the elements, and sets in `wanted` which rows are within the limit.
-    private static SortRows rows(Call call, SortOptions wanted) {
+    private static SortRows loadSortedRows(Call call, SortOptions wanted) {
         var key = call.at(1);
         int type = call.keys().type(key);
         if (type != Type.NONE && type != Type.LIST && type != Type.SET && type != Type.SORTED_SET) {
@@ -213,17 +214,17 @@ public final class SortCommands implements Family {
         // and such results must be the same on all nodes (sort.c).
         boolean mustSort = wanted.keepsOrder()
                 && type == Type.SET
-                && (wanted.storeAt != null || call.session().isScriptSession());
+                && (wanted.destinationKey != null || call.session().isScriptSession());
         boolean keeps = wanted.keepsOrder() && !mustSort;
-        var rows = new SortRows(wanted.alpha || mustSort, wanted.descending, call.memory()::requireRoomForBuffer);
+        var rows = new SortRows(wanted.isAlpha || mustSort, wanted.isDescending, call.memory()::requireRoomForBuffer);
         boolean done = false;
         try {
-            gather(call, key, wanted.gets.size(), rows);
+            loadElements(call, key, wanted.getPatterns.size(), rows);
             if (!keeps) {
-                assignSortKeys(call, rows, mustSort ? null : wanted.by, wanted.alpha || mustSort);
+                assignSortKeys(call, rows, mustSort ? null : wanted.byPattern, wanted.isAlpha || mustSort);
                 rows.sort();
             }
-            wanted.isReversed = keeps && wanted.descending && type != Type.SET;
+            wanted.isReversed = keeps && wanted.isDescending && type != Type.SET;
             wanted.clampLimit(rows.count());
             done = true;
             return rows;
@@ -234,16 +235,16 @@ public final class SortCommands implements Family {
         }
     }
 
-    private static void gather(Call call, Slice key, int gets, SortRows rows) {
+    private static void loadElements(Call call, Slice key, int getPatternCount, SortRows rows) {
         var elements = call.keys().elements(key);
         if (elements == null) {
             return;
         }
-        call.expectWork((long) (STEPS_FOR_AN_ELEMENT + gets) * elements.count());
+        call.expectWork((long) (STEPS_PER_ELEMENT + getPatternCount) * elements.count());
         long patternBytes = call.argumentBytesFrom(2);
         long bytes = 0;
         while (elements.next()) {
-            bytes += (1L + gets) * elements.name().length() + patternBytes; // each pattern makes a key of it
+            bytes += (1L + getPatternCount) * elements.name().length() + patternBytes; // each pattern makes a key of it
             call.expectBytes(bytes);
             rows.add(elements.name());
         }
@@ -260,14 +261,14 @@ public final class SortCommands implements Family {
             bytes += text == null ? 0 : text.length();
             call.expectBytes(bytes);
             if (alpha) {
-                rows.text(i, text);
+                rows.setSortText(i, text);
             } else {
-                rows.score(i, text == null ? 0 : score(text));
+                rows.setSortScore(i, text == null ? 0 : parseScore(text));
             }
         }
     }
 
-    private static double score(Slice text) {
+    private static double parseScore(Slice text) {
         if (text.isEmpty()) {
             return 0;
         }
@@ -279,25 +280,26 @@ public final class SortCommands implements Family {
     }
 
     /// Passes on the requested values, in order; null for a missing one.
-    private static void forEach(Call call, SortOptions wanted, SortRows rows, Consumer<@Nullable Slice> to) {
-        for (int i = wanted.from; i < wanted.to; i++) {
+    private static void forEachResultValue(
+            Call call, SortOptions wanted, SortRows rows, Consumer<@Nullable Slice> consumer) {
+        for (int i = wanted.startRow; i < wanted.endRow; i++) {
             int index = wanted.isReversed ? rows.count() - 1 - i : i;
-            if (wanted.gets.isEmpty()) {
-                to.accept(rows.element(index));
+            if (wanted.getPatterns.isEmpty()) {
+                consumer.accept(rows.element(index));
             }
-            for (var get : wanted.gets) {
-                to.accept(get.valueFor(call, rows, index));
+            for (var get : wanted.getPatterns) {
+                consumer.accept(get.valueFor(call, rows, index));
             }
         }
     }
 
-    private static void reply(Call call, SortOptions wanted, SortRows rows) {
+    private static void replyResult(Call call, SortOptions wanted, SortRows rows) {
         long[] bytes = {0};
-        forEach(call, wanted, rows, value -> bytes[0] += value == null ? 0 : value.length());
-        call.expectReply(bytes[0], wanted.values());
+        forEachResultValue(call, wanted, rows, value -> bytes[0] += value == null ? 0 : value.length());
+        call.expectReply(bytes[0], wanted.resultValueCount());
         var reply = call.reply();
-        reply.array(wanted.values());
-        forEach(call, wanted, rows, value -> {
+        reply.array(wanted.resultValueCount());
+        forEachResultValue(call, wanted, rows, value -> {
             if (value == null) {
                 reply.nil();
             } else {
@@ -311,7 +313,7 @@ public final class SortCommands implements Family {
     private static void store(Call call, SortOptions wanted, SortRows rows, Slice target) {
         try (var values = new SortRows(true, false, call.memory()::requireRoomForBuffer)) {
             var none = new Slice();
-            forEach(call, wanted, rows, value -> {
+            forEachResultValue(call, wanted, rows, value -> {
                 values.add(value == null ? none : value);
                 call.expectBytes(values.elementBytes());
             });
@@ -339,7 +341,7 @@ public final class SortCommands implements Family {
         call.journalRecord().bulk(target);
         var journalled = new JournalledElements(call, JournalKeywords.RPUSH, target, values.count(), 1);
         for (int i = 0; i < values.count(); i++) {
-            journalled.next(values.element(i)).bulk(values.element(i));
+            journalled.beginElement(values.element(i)).bulk(values.element(i));
         }
     }
 }

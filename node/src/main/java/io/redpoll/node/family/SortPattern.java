@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 final class SortPattern {
     private final byte[] pattern;
     private final int slot;
-    private final int star;
-    private final int arrow;
-    private final Slice name = new Slice();
+    private final int starIndex;
+    private final int arrowIndex;
+    private final Slice keyName = new Slice();
     private final Slice field = new Slice();
 
     /// @param text an argument of the call
@@ -21,10 +21,10 @@ final class SortPattern {
         pattern = text.toBytes();
         slot = text.slot();
         int found = indexOf((byte) '*', 0);
-        star = found;
-        arrow = found < 0 ? -1 : arrowFrom(found + 1);
-        if (arrow >= 0) {
-            field.point(text.address() + arrow + 2, text.length() - arrow - 2);
+        starIndex = found;
+        arrowIndex = found < 0 ? -1 : findArrow(found + 1);
+        if (arrowIndex >= 0) {
+            field.point(text.address() + arrowIndex + 2, text.length() - arrowIndex - 2);
         }
     }
 
@@ -38,7 +38,7 @@ final class SortPattern {
     }
 
     /// The position of `->` if a field follows it; otherwise −1.
-    private int arrowFrom(int from) {
+    private int findArrow(int from) {
         for (int i = from; i + 2 < pattern.length; i++) {
             if (pattern[i] == '-' && pattern[i + 1] == '>') {
                 return i;
@@ -48,15 +48,15 @@ final class SortPattern {
     }
 
     boolean hasStar() {
-        return star >= 0;
+        return starIndex >= 0;
     }
 
     /// Whether all keys that the pattern can name are in a slot, because their hash tag does not depend on the element.
-    boolean staysIn(int wanted) {
+    boolean namesOnlyKeysInSlot(int wantedSlot) {
         int open = indexOf((byte) '{', 0);
         int close = indexOf((byte) '}', open + 1);
-        boolean hasTag = open >= 0 && open + 1 < close && close < star;
-        return star < 0 || (hasTag && slot == wanted);
+        boolean hasTag = open >= 0 && open + 1 < close && close < starIndex;
+        return starIndex < 0 || (hasTag && slot == wantedSlot);
     }
 
     /// The value that the pattern finds for an element; null if there is no such key or field, or if it has another
@@ -67,29 +67,29 @@ final class SortPattern {
         if (pattern.length == 1 && pattern[0] == '#') {
             return element;
         }
-        if (star < 0) {
+        if (starIndex < 0) {
             return null;
         }
-        int end = arrow < 0 ? pattern.length : arrow;
+        int end = arrowIndex < 0 ? pattern.length : arrowIndex;
         long length = end - 1L + element.length();
         if (length > Slice.VALUE_BYTES_MAX) {
             return null; // no key is that long
         }
-        name.point(rows.scratch(length), (int) length);
-        Memory.copy(pattern, 0, name.address(), star);
-        Memory.copy(element.address(), name.address() + star, element.length());
-        Memory.copy(pattern, star + 1, name.address() + star + element.length(), end - star - 1);
+        keyName.point(rows.scratch(length), (int) length);
+        Memory.copy(pattern, 0, keyName.address(), starIndex);
+        Memory.copy(element.address(), keyName.address() + starIndex, element.length());
+        Memory.copy(pattern, starIndex + 1, keyName.address() + starIndex + element.length(), end - starIndex - 1);
         call.data()
                 .setReadsRemoveExpiredKeys(
                         call.data().mayReadChangeData()); // SORT is a write, but only reads these keys
-        return arrow < 0 ? string(call, name) : field(call, name, field);
+        return arrowIndex < 0 ? readString(call, keyName) : readHashField(call, keyName, field);
     }
 
-    private static @Nullable Slice string(Call call, Slice key) {
+    private static @Nullable Slice readString(Call call, Slice key) {
         return call.keys().type(key) == Type.STRING ? call.strings().get(key) : null;
     }
 
-    private static @Nullable Slice field(Call call, Slice key, Slice field) {
+    private static @Nullable Slice readHashField(Call call, Slice key, Slice field) {
         if (call.keys().type(key) != Type.HASH) {
             return null;
         }

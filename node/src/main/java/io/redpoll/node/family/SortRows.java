@@ -16,14 +16,14 @@ final class SortRows implements AutoCloseable {
     private static final int ROWS_MIN = 64;
 
     /// Shorter runs are sorted by insertion, and then merged.
-    private static final int RUN = 8;
+    private static final int INSERTION_RUN_ROWS = 8;
 
     // The layout of a row: the score, or the first bytes of the text; the addresses of element and text; their lengths.
-    private static final int KEY = 0;
-    private static final int ELEMENT = 8;
-    private static final int TEXT = 16;
-    private static final int ELEMENT_LENGTH = 24;
-    private static final int TEXT_LENGTH = 28;
+    private static final int SORT_KEY_OFFSET = 0;
+    private static final int ELEMENT_ADDRESS_OFFSET = 8;
+    private static final int TEXT_ADDRESS_OFFSET = 16;
+    private static final int ELEMENT_LENGTH_OFFSET = 24;
+    private static final int TEXT_LENGTH_OFFSET = 28;
     private static final int ROW_BYTES = 32;
 
     /// Called before each allocation once their sum is large; throws an exception to refuse it.
@@ -33,26 +33,26 @@ final class SortRows implements AutoCloseable {
     }
 
     private final Arena arena = Arena.ofConfined();
-    private final boolean byText;
-    private final boolean descending;
-    private final MemoryCheck check;
-    private final Slice view = new Slice();
-    private long takenBytes;
+    private final boolean sortsByText;
+    private final boolean isDescending;
+    private final MemoryCheck memoryCheck;
+    private final Slice elementView = new Slice();
+    private long allocatedBytes;
     private long elementBytes;
-    private long rows;
-    private int capacity;
+    private long rowsAddress;
+    private int rowCapacity;
     private int count;
     private int chunkBytes = CHUNK_BYTES_MIN;
-    private long free;
+    private long freeAddress;
     private long freeBytes;
-    private long scratch;
+    private long scratchAddress;
     private long scratchBytes;
 
-    /// @param byText whether elements are sorted by a text instead of a score
-    SortRows(boolean byText, boolean descending, MemoryCheck check) {
-        this.check = check;
-        this.byText = byText;
-        this.descending = descending;
+    /// @param sortsByText whether elements are sorted by a text instead of a score
+    SortRows(boolean sortsByText, boolean isDescending, MemoryCheck memoryCheck) {
+        this.memoryCheck = memoryCheck;
+        this.sortsByText = sortsByText;
+        this.isDescending = isDescending;
     }
 
     int count() {
@@ -66,140 +66,141 @@ final class SortRows implements AutoCloseable {
 
     /// The element of a row, valid until the next call.
     Slice element(int index) {
-        long row = row(index);
-        return view.point(Memory.getLong(row + ELEMENT), Memory.getInt(row + ELEMENT_LENGTH));
+        long row = rowAddress(index);
+        return elementView.point(
+                Memory.getLong(row + ELEMENT_ADDRESS_OFFSET), Memory.getInt(row + ELEMENT_LENGTH_OFFSET));
     }
 
     /// The address of temporary memory, valid until the next call.
     long scratch(long bytes) {
         if (bytes > scratchBytes) {
             scratchBytes = Math.max(bytes, 2 * scratchBytes);
-            scratch = allocate(scratchBytes);
+            scratchAddress = allocate(scratchBytes);
         }
-        return scratch;
+        return scratchAddress;
     }
 
-    private long row(int index) {
-        return rows + (long) index * ROW_BYTES;
+    private long rowAddress(int index) {
+        return rowsAddress + (long) index * ROW_BYTES;
     }
 
     /// Adds a copy of an element. Its initial sort key is the element itself when sorting by text, and otherwise the
     /// score 0.
     void add(Slice element) {
-        if (count == capacity) {
+        if (count == rowCapacity) {
             grow();
         }
-        long row = row(count++);
+        long row = rowAddress(count++);
         elementBytes += element.length();
-        Memory.putLong(row + ELEMENT, copy(element));
-        Memory.putInt(row + ELEMENT_LENGTH, element.length());
-        if (byText) {
-            sortBy(row, Memory.getLong(row + ELEMENT), element.length());
+        Memory.putLong(row + ELEMENT_ADDRESS_OFFSET, copy(element));
+        Memory.putInt(row + ELEMENT_LENGTH_OFFSET, element.length());
+        if (sortsByText) {
+            writeTextSortKey(row, Memory.getLong(row + ELEMENT_ADDRESS_OFFSET), element.length());
         } else {
-            Memory.putLong(row + KEY, Double.doubleToRawLongBits(0));
+            Memory.putLong(row + SORT_KEY_OFFSET, Double.doubleToRawLongBits(0));
         }
     }
 
     private void grow() {
-        int larger = Math.max(ROWS_MIN, Math.multiplyExact(capacity, 2));
+        int larger = Math.max(ROWS_MIN, Math.multiplyExact(rowCapacity, 2));
         long grown = allocate((long) larger * ROW_BYTES);
-        Memory.copy(rows, grown, (long) count * ROW_BYTES);
-        rows = grown;
-        capacity = larger;
+        Memory.copy(rowsAddress, grown, (long) count * ROW_BYTES);
+        rowsAddress = grown;
+        rowCapacity = larger;
     }
 
     private long allocate(long bytes) {
-        takenBytes += bytes;
-        if (takenBytes >= CHUNK_BYTES_MAX) {
-            check.require(bytes, takenBytes);
+        allocatedBytes += bytes;
+        if (allocatedBytes >= CHUNK_BYTES_MAX) {
+            memoryCheck.require(bytes, allocatedBytes);
         }
         return SwappablePages.allocate(bytes, arena);
     }
 
     private long copy(Slice bytes) {
         int length = bytes.length();
-        if (length > freeBytes || free == 0) {
+        if (length > freeBytes || freeAddress == 0) {
             freeBytes = Math.max(chunkBytes, length);
-            free = allocate(freeBytes);
+            freeAddress = allocate(freeBytes);
             chunkBytes = Math.min(CHUNK_BYTES_MAX, chunkBytes * 2);
         }
-        long copy = free;
+        long copy = freeAddress;
         Memory.copy(bytes.address(), copy, length);
-        free += length;
+        freeAddress += length;
         freeBytes -= length;
         return copy;
     }
 
     /// Sets the score by which a row is sorted.
-    void score(int index, double score) {
-        Memory.putLong(row(index) + KEY, Double.doubleToRawLongBits(score));
+    void setSortScore(int index, double score) {
+        Memory.putLong(rowAddress(index) + SORT_KEY_OFFSET, Double.doubleToRawLongBits(score));
     }
 
     /// Sets the text by which a row is sorted, which is copied; null comes first.
-    void text(int index, @Nullable Slice text) {
+    void setSortText(int index, @Nullable Slice text) {
         if (text == null) {
-            sortBy(row(index), 0, 0);
+            writeTextSortKey(rowAddress(index), 0, 0);
         } else {
-            sortBy(row(index), copy(text), text.length());
+            writeTextSortKey(rowAddress(index), copy(text), text.length());
         }
     }
 
-    private static void sortBy(long row, long text, int length) {
+    private static void writeTextSortKey(long row, long textAddress, int length) {
         long prefix = 0;
         for (int i = 0; i < Long.BYTES; i++) {
-            prefix = prefix << 8 | (i < length ? Memory.getByte(text + i) & 0xff : 0);
+            prefix = prefix << 8 | (i < length ? Memory.getByte(textAddress + i) & 0xff : 0);
         }
-        Memory.putLong(row + KEY, prefix);
-        Memory.putLong(row + TEXT, text);
-        Memory.putInt(row + TEXT_LENGTH, length);
+        Memory.putLong(row + SORT_KEY_OFFSET, prefix);
+        Memory.putLong(row + TEXT_ADDRESS_OFFSET, textAddress);
+        Memory.putInt(row + TEXT_LENGTH_OFFSET, length);
     }
 
     /// Sorts the rows. The sort is stable.
     void sort() {
-        for (int from = 0; from < count; from += RUN) {
-            sortRun(from, Math.min(count, from + RUN));
+        for (int from = 0; from < count; from += INSERTION_RUN_ROWS) {
+            sortRun(from, Math.min(count, from + INSERTION_RUN_ROWS));
         }
-        if (count <= RUN) {
+        if (count <= INSERTION_RUN_ROWS) {
             return;
         }
         long other = allocate((long) count * ROW_BYTES);
-        for (long width = RUN; width < count; width *= 2) {
+        for (long width = INSERTION_RUN_ROWS; width < count; width *= 2) {
             for (long from = 0; from < count; from += 2 * width) {
-                merge(from, Math.min(count, from + width), Math.min(count, from + 2 * width), other);
+                mergeRuns(from, Math.min(count, from + width), Math.min(count, from + 2 * width), other);
             }
             long merged = other;
-            other = rows;
-            rows = merged;
+            other = rowsAddress;
+            rowsAddress = merged;
         }
     }
 
     private void sortRun(int from, int to) {
-        long spare = spareRow();
+        long spare = spareRowAddress();
         for (int i = from + 1; i < to; i++) {
-            Memory.copy(row(i), spare, ROW_BYTES);
+            Memory.copy(rowAddress(i), spare, ROW_BYTES);
             int at = i;
-            while (at > from && compare(row(at - 1), spare) > 0) {
-                Memory.copy(row(at - 1), row(at), ROW_BYTES);
+            while (at > from && compare(rowAddress(at - 1), spare) > 0) {
+                Memory.copy(rowAddress(at - 1), rowAddress(at), ROW_BYTES);
                 at--;
             }
-            Memory.copy(spare, row(at), ROW_BYTES);
+            Memory.copy(spare, rowAddress(at), ROW_BYTES);
         }
     }
 
     /// The address of free space for one row, after the last row.
-    private long spareRow() {
-        if (count == capacity) {
+    private long spareRowAddress() {
+        if (count == rowCapacity) {
             grow();
         }
-        return row(count);
+        return rowAddress(count);
     }
 
-    private void merge(long from, long middle, long to, long into) {
-        long left = rows + from * ROW_BYTES;
-        long right = rows + middle * ROW_BYTES;
+    private void mergeRuns(long from, long middle, long to, long targetAddress) {
+        long left = rowsAddress + from * ROW_BYTES;
+        long right = rowsAddress + middle * ROW_BYTES;
         long leftEnd = right;
-        long rightEnd = rows + to * ROW_BYTES;
-        long at = into + from * ROW_BYTES;
+        long rightEnd = rowsAddress + to * ROW_BYTES;
+        long at = targetAddress + from * ROW_BYTES;
         while (left < leftEnd && right < rightEnd) {
             if (compare(left, right) <= 0) {
                 Memory.copy(left, at, ROW_BYTES);
@@ -215,35 +216,37 @@ final class SortRows implements AutoCloseable {
     }
 
     private int compare(long one, long other) {
-        int order = byText ? compareTexts(one, other) : compareScores(one, other);
-        return descending ? -order : order;
+        int order = sortsByText ? compareTexts(one, other) : compareScores(one, other);
+        return isDescending ? -order : order;
     }
 
     private static int compareTexts(long one, long other) {
-        int order = Long.compareUnsigned(Memory.getLong(one + KEY), Memory.getLong(other + KEY));
+        int order =
+                Long.compareUnsigned(Memory.getLong(one + SORT_KEY_OFFSET), Memory.getLong(other + SORT_KEY_OFFSET));
         if (order != 0) {
             return order;
         }
-        long text = Memory.getLong(one + TEXT);
-        long otherText = Memory.getLong(other + TEXT);
+        long text = Memory.getLong(one + TEXT_ADDRESS_OFFSET);
+        long otherText = Memory.getLong(other + TEXT_ADDRESS_OFFSET);
         if (text == 0 || otherText == 0) {
             return Boolean.compare(text != 0, otherText != 0);
         }
-        return Memory.compare(text, Memory.getInt(one + TEXT_LENGTH), otherText, Memory.getInt(other + TEXT_LENGTH));
+        return Memory.compare(
+                text, Memory.getInt(one + TEXT_LENGTH_OFFSET), otherText, Memory.getInt(other + TEXT_LENGTH_OFFSET));
     }
 
     /// Compares two rows by score, and by element if their scores are equal.
     private static int compareScores(long one, long other) {
         int order = Double.compare(
-                Double.longBitsToDouble(Memory.getLong(one + KEY)),
-                Double.longBitsToDouble(Memory.getLong(other + KEY)));
+                Double.longBitsToDouble(Memory.getLong(one + SORT_KEY_OFFSET)),
+                Double.longBitsToDouble(Memory.getLong(other + SORT_KEY_OFFSET)));
         return order != 0
                 ? order
                 : Memory.compare(
-                        Memory.getLong(one + ELEMENT),
-                        Memory.getInt(one + ELEMENT_LENGTH),
-                        Memory.getLong(other + ELEMENT),
-                        Memory.getInt(other + ELEMENT_LENGTH));
+                        Memory.getLong(one + ELEMENT_ADDRESS_OFFSET),
+                        Memory.getInt(one + ELEMENT_LENGTH_OFFSET),
+                        Memory.getLong(other + ELEMENT_ADDRESS_OFFSET),
+                        Memory.getInt(other + ELEMENT_LENGTH_OFFSET));
     }
 
     @Override

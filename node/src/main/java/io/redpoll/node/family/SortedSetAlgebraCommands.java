@@ -25,15 +25,15 @@ import java.util.stream.IntStream;
 
 /// Unions, intersections and differences of sorted sets and sets.
 public final class SortedSetAlgebraCommands implements Family {
-    private static final int BYTES_HASHED_IN_A_STEP = 128;
+    private static final int BYTES_HASHED_PER_STEP = 128;
 
-    private static final String OPTIONS = "[WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX]";
-    private static final String LINEAR_COST =
+    private static final String OPTIONS_SYNTAX = "[WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX]";
+    private static final String UNION_DIFF_COMPLEXITY =
             "O(N)+O(M*log(M)) where N is the number of members of all sets and M that of the result";
-    private static final String INTER_COST =
+    private static final String INTER_COMPLEXITY =
             "O(N*K)+O(M*log(M)) where N is the number of members of the smallest of K sets and M that of the result";
 
-    private static final int STEPS_FOR_A_MEMBER = 10;
+    private static final int STEPS_PER_MEMBER = 10;
 
     private enum Operation {
         UNION,
@@ -51,25 +51,25 @@ public final class SortedSetAlgebraCommands implements Family {
     private static final class AlgebraOptions {
         final Operation operation;
         final ScoredSources sources;
-        final int[] order;
+        final int[] sourceOrder;
         double[] weights = {};
         Aggregate aggregate = Aggregate.SUM;
         boolean withScores;
         private final Call call;
-        private long bytes;
+        private long processedBytes;
 
-        /// @param numkeys index of the argument with the number of keys
-        AlgebraOptions(Call call, Operation operation, int numkeys, boolean isStored) {
+        /// @param numkeysIndex index of the argument with the number of keys
+        AlgebraOptions(Call call, Operation operation, int numkeysIndex, boolean isStored) {
             this.call = call;
             this.operation = operation;
-            int keys = countKeys(call, numkeys);
-            sources = sources(call, numkeys + 1, keys, isStored);
-            var options = call.optionsFrom(numkeys + keys + 1);
+            int keys = parseNumkeys(call, numkeysIndex);
+            sources = openSources(call, numkeysIndex + 1, keys, isStored);
+            var options = call.optionsFrom(numkeysIndex + keys + 1);
             while (options.next()) {
                 if (operation != Operation.DIFF && options.is("WEIGHTS") && options.hasMore(keys)) {
-                    weights = weights(options, keys);
+                    weights = parseWeights(options, keys);
                 } else if (operation != Operation.DIFF && options.is("AGGREGATE") && options.hasMore(1)) {
-                    aggregate = aggregate(options);
+                    aggregate = parseAggregate(options);
                 } else if (!isStored && options.is("WITHSCORES")) {
                     withScores = true;
                 } else {
@@ -77,28 +77,29 @@ public final class SortedSetAlgebraCommands implements Family {
                 }
             }
             var numbers = IntStream.range(0, keys);
-            order = operation == Operation.DIFF ? numbers.toArray() : bySize(numbers);
-            call.expectWork(STEPS_FOR_A_MEMBER * membersLookedAt());
+            sourceOrder = operation == Operation.DIFF ? numbers.toArray() : sortSourcesBySize(numbers);
+            call.expectWork(STEPS_PER_MEMBER * membersToVisit());
         }
 
         /// Orders the sets from the smallest to the largest, as Redis does, because the order of additions changes the
         /// last digits of a sum.
-        private int[] bySize(IntStream numbers) {
-            return numbers.mapToLong(number -> (long) sources.memberCount(number) << Integer.SIZE | number)
+        private int[] sortSourcesBySize(IntStream sourceIndexes) {
+            return sourceIndexes
+                    .mapToLong(number -> (long) sources.memberCount(number) << Integer.SIZE | number)
                     .sorted()
                     .mapToInt(sized -> (int) sized)
                     .toArray();
         }
 
-        private long membersLookedAt() {
+        private long membersToVisit() {
             return operation == Operation.UNION
-                    ? Arrays.stream(order).mapToLong(sources::memberCount).sum()
-                    : (long) order.length * sources.memberCount(order[0]);
+                    ? Arrays.stream(sourceOrder).mapToLong(sources::memberCount).sum()
+                    : (long) sourceOrder.length * sources.memberCount(sourceOrder[0]);
         }
 
-        private static double[] weights(Options options, int keys) {
-            var weights = new double[keys];
-            for (int i = 0; i < keys; i++) {
+        private static double[] parseWeights(Options options, int keyCount) {
+            var weights = new double[keyCount];
+            for (int i = 0; i < keyCount; i++) {
                 var text = options.value();
                 weights[i] = Doubles.parse(text.address(), text.length());
                 if (Double.isNaN(weights[i])) {
@@ -108,7 +109,7 @@ public final class SortedSetAlgebraCommands implements Family {
             return weights;
         }
 
-        private static Aggregate aggregate(Options options) {
+        private static Aggregate parseAggregate(Options options) {
             options.next();
             if (options.is("SUM")) {
                 return Aggregate.SUM;
@@ -131,52 +132,52 @@ public final class SortedSetAlgebraCommands implements Family {
         }
 
         private void union(ScoredResult result) {
-            for (int number : order) {
+            for (int number : sourceOrder) {
                 sources.beginIteration(number);
                 while (sources.next()) {
-                    var member = member();
-                    double score = weighted(number, sources.score());
+                    var member = currentMember();
+                    double score = weightedScore(number, sources.score());
                     double before = result.score(member);
-                    result.put(member, Double.isNaN(before) ? score : aggregated(before, score));
+                    result.put(member, Double.isNaN(before) ? score : aggregateScores(before, score));
                 }
             }
         }
 
         private void intersect(ScoredResult result) {
-            sources.beginIteration(order[0]);
+            sources.beginIteration(sourceOrder[0]);
             while (sources.next()) {
-                var member = member();
-                double score = weighted(order[0], sources.score());
+                var member = currentMember();
+                double score = weightedScore(sourceOrder[0], sources.score());
                 int i = 1;
-                for (; i < order.length; i++) {
-                    double other = sources.score(order[i], member);
+                for (; i < sourceOrder.length; i++) {
+                    double other = sources.score(sourceOrder[i], member);
                     if (Double.isNaN(other)) {
                         break;
                     }
-                    score = aggregated(score, weighted(order[i], other));
+                    score = aggregateScores(score, weightedScore(sourceOrder[i], other));
                 }
-                if (i == order.length) {
+                if (i == sourceOrder.length) {
                     result.put(member, score);
                 }
             }
         }
 
         /// The current member of the iteration.
-        private Slice member() {
+        private Slice currentMember() {
             var member = sources.member();
-            bytes += (long) order.length * member.length();
-            call.expectBytes(bytes);
+            processedBytes += (long) sourceOrder.length * member.length();
+            call.expectBytes(processedBytes);
             return member;
         }
 
         /// Multiplies a score by the weight of its set. Zero times infinity counts as 0.
-        private double weighted(int number, double score) {
-            double weighted = weights.length == 0 ? score : weights[number] * score;
+        private double weightedScore(int sourceIndex, double score) {
+            double weighted = weights.length == 0 ? score : weights[sourceIndex] * score;
             return Double.isNaN(weighted) ? 0 : weighted;
         }
 
         /// Combines two scores as AGGREGATE asks. Infinity minus infinity counts as 0.
-        private double aggregated(double one, double other) {
+        private double aggregateScores(double one, double other) {
             return switch (aggregate) {
                 case SUM -> {
                     double sum = one + other;
@@ -189,7 +190,7 @@ public final class SortedSetAlgebraCommands implements Family {
     }
 
     /// As in Redis: the number of keys is checked first, then the keys, then the options.
-    private static int countKeys(Call call, int index) {
+    private static int parseNumkeys(Call call, int index) {
         var number = call.at(index);
         if (!number.isLong()) {
             throw NOT_AN_INTEGER;
@@ -204,21 +205,21 @@ public final class SortedSetAlgebraCommands implements Family {
         return (int) keys;
     }
 
-    private static ScoredSources sources(Call call, int firstKey, int keys, boolean isStored) {
+    private static ScoredSources openSources(Call call, int firstKey, int keyCount, boolean isStored) {
         var sources = call.sortedSets().beginSources();
-        for (int i = 0; i < keys; i++) {
+        for (int i = 0; i < keyCount; i++) {
             sources.add(call.at(firstKey + i), isStored);
         }
         return sources;
     }
 
-    private static void show(Call call, Operation operation) {
+    private static void computeAndReply(Call call, Operation operation) {
         var wanted = new AlgebraOptions(call, operation, 1, false);
         try (var result = call.sortedSets().beginResult()) {
             wanted.run(result);
             Score.begin(call, result.count(), wanted.withScores);
             while (result.next()) {
-                Score.member(call, result.member(), result.score(), wanted.withScores);
+                Score.replyMember(call, result.member(), result.score(), wanted.withScores);
             }
         }
     }
@@ -236,39 +237,39 @@ public final class SortedSetAlgebraCommands implements Family {
         return Group.SORTED_SET;
     }
 
-    final Command zunion = reads("zunion numkeys key [key ...] " + OPTIONS + " [WITHSCORES]")
+    final Command zunion = reads("zunion numkeys key [key ...] " + OPTIONS_SYNTAX + " [WITHSCORES]")
             .does("Returns the union of several sorted sets.")
-            .since("6.2.0", LINEAR_COST)
+            .since("6.2.0", UNION_DIFF_COMPLEXITY)
             .by(this::zunion);
 
     /// Replies with an array of members; with WITHSCORES, also their combined scores.
     void zunion(Call call) {
-        show(call, Operation.UNION);
+        computeAndReply(call, Operation.UNION);
     }
 
-    final Command zinter = reads("zinter numkeys key [key ...] " + OPTIONS + " [WITHSCORES]")
+    final Command zinter = reads("zinter numkeys key [key ...] " + OPTIONS_SYNTAX + " [WITHSCORES]")
             .does("Returns the intersection of several sorted sets.")
-            .since("6.2.0", INTER_COST)
+            .since("6.2.0", INTER_COMPLEXITY)
             .by(this::zinter);
 
     /// Like [#zunion(Call)].
     void zinter(Call call) {
-        show(call, Operation.INTER);
+        computeAndReply(call, Operation.INTER);
     }
 
     final Command zdiff = reads("zdiff numkeys key [key ...] [WITHSCORES]")
             .does("Returns the difference of several sorted sets: members that only the first has.")
-            .since("6.2.0", LINEAR_COST)
+            .since("6.2.0", UNION_DIFF_COMPLEXITY)
             .by(this::zdiff);
 
     /// Like [#zunion(Call)], with the scores of the first set.
     void zdiff(Call call) {
-        show(call, Operation.DIFF);
+        computeAndReply(call, Operation.DIFF);
     }
 
-    final Command zunionstore = writes("zunionstore destination:key numkeys key [key ...] " + OPTIONS, GROWS)
+    final Command zunionstore = writes("zunionstore destination:key numkeys key [key ...] " + OPTIONS_SYNTAX, GROWS)
             .does("Stores the union of several sorted sets.")
-            .since("2.0.0", LINEAR_COST)
+            .since("2.0.0", UNION_DIFF_COMPLEXITY)
             .keyAccess(KeyAccess.REPLACES, KeyAccess.READS)
             .by(this::zunionstore);
 
@@ -277,9 +278,9 @@ public final class SortedSetAlgebraCommands implements Family {
         store(call, Operation.UNION, Event.ZUNIONSTORE);
     }
 
-    final Command zinterstore = writes("zinterstore destination:key numkeys key [key ...] " + OPTIONS, GROWS)
+    final Command zinterstore = writes("zinterstore destination:key numkeys key [key ...] " + OPTIONS_SYNTAX, GROWS)
             .does("Stores the intersection of several sorted sets.")
-            .since("2.0.0", INTER_COST)
+            .since("2.0.0", INTER_COMPLEXITY)
             .keyAccess(KeyAccess.REPLACES, KeyAccess.READS)
             .by(this::zinterstore);
 
@@ -290,7 +291,7 @@ public final class SortedSetAlgebraCommands implements Family {
 
     final Command zdiffstore = writes("zdiffstore destination:key numkeys key [key ...]", GROWS)
             .does("Stores the difference of several sorted sets: members that only the first has.")
-            .since("6.2.0", LINEAR_COST)
+            .since("6.2.0", UNION_DIFF_COMPLEXITY)
             .keyAccess(KeyAccess.REPLACES, KeyAccess.READS)
             .by(this::zdiffstore);
 
@@ -306,16 +307,15 @@ public final class SortedSetAlgebraCommands implements Family {
 
     /// Replies with the number of members, at most the limit unless that is 0.
     void zintercard(Call call) {
-        int keys = countKeys(call, 1);
-        var sources = sources(call, 2, keys, false);
-        long limit = limit(call, keys + 2);
+        int keys = parseNumkeys(call, 1);
+        var sources = openSources(call, 2, keys, false);
+        long limit = parseLimit(call, keys + 2);
         int smallest = 0;
         for (int i = 1; i < keys; i++) {
             smallest = sources.memberCount(i) < sources.memberCount(smallest) ? i : smallest;
         }
         call.expectWork((long) keys * sources.memberCount(smallest));
-        call.expectWorkOnValue(
-                call.at(2 + smallest), Math.max(1, BYTES_HASHED_IN_A_STEP / keys)); // members may be long
+        call.expectWorkOnValue(call.at(2 + smallest), Math.max(1, BYTES_HASHED_PER_STEP / keys)); // members may be long
         long count = 0;
         sources.beginIteration(smallest);
         while ((limit == 0 || count < limit) && sources.next()) {
@@ -329,7 +329,7 @@ public final class SortedSetAlgebraCommands implements Family {
         call.reply().integer(count);
     }
 
-    private static long limit(Call call, int index) {
+    private static long parseLimit(Call call, int index) {
         long limit = 0;
         var options = call.optionsFrom(index);
         while (options.next()) {

@@ -44,7 +44,7 @@ public final class SortedSetCommands implements Family {
     void zadd(Call call) {
         int flags = 0;
         int at = 2;
-        for (int flag = flagAt(call, at); flag != 0; flag = flagAt(call, at)) {
+        for (int flag = parseZaddFlag(call, at); flag != 0; flag = parseZaddFlag(call, at)) {
             flags |= flag;
             at++;
         }
@@ -52,18 +52,18 @@ public final class SortedSetCommands implements Family {
         if (words <= 0 || words % 2 != 0) {
             throw SYNTAX;
         }
-        check(flags, words);
+        checkZaddFlags(flags, words);
         if ((flags & INCR) != 0) {
-            increment(call, flags, Score.at(call, at), call.at(at + 1));
+            incrementScore(call, flags, Score.parseAt(call, at), call.at(at + 1));
             return;
         }
         for (int i = at; i < call.count(); i += 2) {
-            Score.at(call, i);
+            Score.parseAt(call, i);
         }
-        addAll(call, flags, at);
+        addMembers(call, flags, at);
     }
 
-    private static int flagAt(Call call, int index) {
+    private static int parseZaddFlag(Call call, int index) {
         if (index >= call.count()) {
             return 0;
         }
@@ -82,25 +82,25 @@ public final class SortedSetCommands implements Family {
         return word.is("INCR") ? INCR : 0;
     }
 
-    private static void check(int flags, int words) {
+    private static void checkZaddFlags(int flags, int argumentCount) {
         if ((flags & NX) != 0 && (flags & XX) != 0) {
             throw NX_AND_XX;
         }
         if (Integer.bitCount(flags & (GT | LT | NX)) > 1) {
             throw GT_LT_NX_CONFLICT;
         }
-        if ((flags & INCR) != 0 && words > 2) {
+        if ((flags & INCR) != 0 && argumentCount > 2) {
             throw INCR_NEEDS_SINGLE_PAIR;
         }
     }
 
-    private static void addAll(Call call, int flags, int from) {
+    private static void addMembers(Call call, int flags, int from) {
         var set = call.sortedSets();
         set.openForWrite(call.at(1));
         int added = 0;
         int updated = 0;
         for (int i = from; i < call.count(); i += 2) {
-            double score = Score.at(call, i);
+            double score = Score.parseAt(call, i);
             var member = call.at(i + 1);
             double before = set.score(member);
             if (!allows(flags, before, score)) {
@@ -126,7 +126,7 @@ public final class SortedSetCommands implements Family {
         return (flags & NX) == 0 && !((flags & GT) != 0 && after <= before) && !((flags & LT) != 0 && after >= before);
     }
 
-    private static void increment(Call call, int flags, double by, Slice member) {
+    private static void incrementScore(Call call, int flags, double by, Slice member) {
         var set = call.sortedSets();
         set.openForWrite(call.at(1));
         double before = set.score(member);
@@ -153,7 +153,7 @@ public final class SortedSetCommands implements Family {
 
     /// Replies with the new score.
     void zincrby(Call call) {
-        increment(call, INCR, Score.at(call, 2), call.at(3));
+        incrementScore(call, INCR, Score.parseAt(call, 2), call.at(3));
     }
 
     final Command zrem = writes("zrem key member [member ...]", FAST)
@@ -279,19 +279,19 @@ public final class SortedSetCommands implements Family {
     /// alone.
     void zscan(Call call) {
         var set = call.sortedSets();
-        ScanOptions.cursor(call.at(2));
+        ScanOptions.parseCursor(call.at(2));
         if (!set.open(call.at(1))) {
-            ElementsReply.none(call);
+            ElementsReply.replyEmpty(call);
             return;
         }
         var withScores = new boolean[] {true};
-        var options = ScanOptions.read(call, 2, others -> {
+        var options = ScanOptions.parse(call, 2, others -> {
             boolean is = others.is("NOSCORES");
             withScores[0] &= !is;
             return is;
         });
         var reply = new ElementsReply(call, options);
-        reply.end(set.scan(options.cursor(), options.count(), (member, score) -> {
+        reply.finishWithCursor(set.scan(options.cursor(), options.count(), (member, score) -> {
             if (withScores[0]) {
                 reply.add(member, score);
             } else {

@@ -23,10 +23,10 @@ import java.util.concurrent.ThreadLocalRandom;
 public final class SortedSetPopCommands implements Family {
     /// If more than one in this many members is wanted, iterating over all members is faster than looking up
     /// each wanted one.
-    private static final int FEW_OF = 16;
+    private static final int MEMBERS_PER_LOOKUP_MIN = 16;
 
     /// The cost of replying and removing one member, in steps.
-    private static final int STEPS_TO_POP = 3;
+    private static final int STEPS_PER_POPPED_MEMBER = 3;
 
     @Override
     public Group group() {
@@ -56,7 +56,7 @@ public final class SortedSetPopCommands implements Family {
         pop(call, true);
     }
 
-    private static void pop(Call call, boolean max) {
+    private static void pop(Call call, boolean popsMax) {
         if (call.count() > 3) {
             throw SYNTAX;
         }
@@ -68,37 +68,37 @@ public final class SortedSetPopCommands implements Family {
         var set = call.sortedSets();
         set.openForWrite(call.at(1));
         int popped = (int) Math.min(count, set.count());
-        expectPopping(call, set, popped, max);
+        expectPopWorkAndReply(call, set, popped, popsMax);
         boolean inPairs = isCounted && call.reply().protocol() == 3;
         call.reply().array(inPairs ? popped : 2 * popped);
-        pop(call, set, popped, max, inPairs);
+        popAndReply(call, set, popped, popsMax, inPairs);
     }
 
-    static void expectPopping(Call call, SortedSets set, int popped, boolean max) {
-        call.expectWork((long) STEPS_TO_POP * popped);
-        set.beginIteration(max ? set.count() - 1 : 0, max);
+    static void expectPopWorkAndReply(Call call, SortedSets set, int popCount, boolean popsMax) {
+        call.expectWork((long) STEPS_PER_POPPED_MEMBER * popCount);
+        set.beginIteration(popsMax ? set.count() - 1 : 0, popsMax);
         long bytes = 0;
-        for (int i = 0; i < popped && set.next(); i++) {
+        for (int i = 0; i < popCount && set.next(); i++) {
             bytes += set.member().length();
         }
-        call.expectReply(bytes, 2L * popped);
+        call.expectReply(bytes, 2L * popCount);
     }
 
     /// Replies with members from one end of the opened set, and removes them.
     ///
     /// @param inPairs whether each is an array with its score
-    static void pop(Call call, SortedSets set, int popped, boolean max, boolean inPairs) {
+    static void popAndReply(Call call, SortedSets set, int popCount, boolean popsMax, boolean inPairs) {
         long count = set.count();
-        set.beginIteration(max ? count - 1 : 0, max);
-        for (int i = 0; i < popped && set.next(); i++) {
+        set.beginIteration(popsMax ? count - 1 : 0, popsMax);
+        for (int i = 0; i < popCount && set.next(); i++) {
             if (inPairs) {
                 call.reply().array(2);
             }
             call.reply().bulk(set.member());
             call.reply().real(set.score());
         }
-        set.removeRange(max ? count - popped : 0, popped);
-        set.finishChanges(max ? Event.ZPOPMAX : Event.ZPOPMIN);
+        set.removeRange(popsMax ? count - popCount : 0, popCount);
+        set.finishChanges(popsMax ? Event.ZPOPMAX : Event.ZPOPMIN);
     }
 
     final Command zmpop = writes("zmpop numkeys key [key ...] MIN|MAX [COUNT count]")
@@ -110,9 +110,9 @@ public final class SortedSetPopCommands implements Family {
     /// Replies with an array of the key and of an array of pairs; nil if there is no key. Journalled as ZPOPMIN or
     /// ZPOPMAX.
     void zmpop(Call call) {
-        var wanted = PopOptions.read(call, 1);
-        for (int i = 0; i < wanted.keys; i++) {
-            if (popFrom(call, call.at(wanted.firstKey + i), wanted)) {
+        var wanted = PopOptions.parse(call, 1);
+        for (int i = 0; i < wanted.keyCount; i++) {
+            if (tryPopAndReply(call, call.at(wanted.firstKeyIndex + i), wanted)) {
                 return;
             }
         }
@@ -121,45 +121,45 @@ public final class SortedSetPopCommands implements Family {
 
     /// Removes members of the sorted set at a key and replies with the key and these members; returns false, without a
     /// reply, if there are none.
-    static boolean popFrom(Call call, Slice key, PopOptions wanted) {
+    static boolean tryPopAndReply(Call call, Slice key, PopOptions options) {
         var set = call.sortedSets();
         if (!set.openForWrite(key)) {
             return false;
         }
-        int popped = (int) Math.min(wanted.count, set.count());
-        expectPopping(call, set, popped, wanted.max);
+        int popped = (int) Math.min(options.count, set.count());
+        expectPopWorkAndReply(call, set, popped, options.popsMax);
         call.reply().array(2);
         call.reply().bulk(key);
         call.reply().array(popped);
-        pop(call, set, popped, wanted.max, true);
+        popAndReply(call, set, popped, options.popsMax, true);
         var record = call.journalAs(3);
-        record.bulk(wanted.max ? JournalKeywords.ZPOPMAX : JournalKeywords.ZPOPMIN);
+        record.bulk(options.popsMax ? JournalKeywords.ZPOPMAX : JournalKeywords.ZPOPMIN);
         record.bulk(key);
         record.bulk(popped);
         return true;
     }
 
     /// The arguments of ZMPOP and BZMPOP: `numkeys key [key ...] MIN|MAX [COUNT count]`.
-    record PopOptions(int firstKey, int keys, boolean max, long count) {
-        static PopOptions read(Call call, int index) {
-            var number = call.at(index);
+    record PopOptions(int firstKeyIndex, int keyCount, boolean popsMax, long count) {
+        static PopOptions parse(Call call, int numkeysIndex) {
+            var number = call.at(numkeysIndex);
             long keys = number.isLong() ? number.toLong() : 0;
             if (keys <= 0) {
                 throw NUMKEYS_NOT_POSITIVE;
             }
-            if (keys >= call.count() - index - 1) {
+            if (keys >= call.count() - numkeysIndex - 1) {
                 throw SYNTAX;
             }
-            int where = index + (int) keys + 1;
+            int where = numkeysIndex + (int) keys + 1;
             var end = call.at(where);
             boolean max = end.is("MAX");
             if (!max && !end.is("MIN")) {
                 throw SYNTAX;
             }
-            return new PopOptions(index + 1, (int) keys, max, count(call, where + 1));
+            return new PopOptions(numkeysIndex + 1, (int) keys, max, parseCount(call, where + 1));
         }
 
-        private static long count(Call call, int index) {
+        private static long parseCount(Call call, int index) {
             long count = -1;
             var options = call.optionsFrom(index);
             while (options.next()) {
@@ -203,39 +203,39 @@ public final class SortedSetPopCommands implements Family {
         }
         set.open(call.at(1));
         if (count < 0) {
-            repeat(call, set, count, withScores);
+            replyMembersWithRepeats(call, set, count, withScores);
         } else {
-            choose(call, set, count, withScores);
+            replyDistinctMembers(call, set, count, withScores);
         }
     }
 
-    private static void repeat(Call call, SortedSets set, long count, boolean withScores) {
-        int shown = set.count() == 0 ? 0 : RandomCount.repeated(call, count);
+    private static void replyMembersWithRepeats(Call call, SortedSets set, long count, boolean withScores) {
+        int shown = set.count() == 0 ? 0 : RandomCount.countWithRepeats(call, count);
         Score.begin(call, shown, withScores);
         for (long i = 0; i < shown; i++) {
             set.beginIteration(ThreadLocalRandom.current().nextLong(set.count()), false);
             set.next();
-            Score.member(call, set.member(), set.score(), withScores);
+            Score.replyMember(call, set.member(), set.score(), withScores);
         }
     }
 
-    private static void choose(Call call, SortedSets set, long count, boolean withScores) {
+    private static void replyDistinctMembers(Call call, SortedSets set, long count, boolean withScores) {
         call.expectWork(Math.min(count, set.count()));
         var choice = RandomChoice.of(call, set.count(), count);
         Score.begin(call, choice.count(), withScores);
-        if (choice.count() > set.count() / FEW_OF) {
+        if (choice.count() > set.count() / MEMBERS_PER_LOOKUP_MIN) {
             set.beginIteration(0, false);
             for (int rank = 0; set.next(); rank++) {
-                if (choice.has(rank)) {
-                    Score.member(call, set.member(), set.score(), withScores);
+                if (choice.isChosen(rank)) {
+                    Score.replyMember(call, set.member(), set.score(), withScores);
                 }
             }
             return;
         }
-        for (int rank = choice.next(0); rank >= 0; rank = choice.next(rank + 1)) {
+        for (int rank = choice.nextChosenIndex(0); rank >= 0; rank = choice.nextChosenIndex(rank + 1)) {
             set.beginIteration(rank, false);
             set.next();
-            Score.member(call, set.member(), set.score(), withScores);
+            Score.replyMember(call, set.member(), set.score(), withScores);
         }
     }
 }

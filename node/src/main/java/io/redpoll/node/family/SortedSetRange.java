@@ -8,7 +8,7 @@ import io.redpoll.node.store.SortedSets;
 import io.redpoll.platform.bytes.Doubles;
 import io.redpoll.platform.bytes.Slice;
 
-/// The range of members in a call: parsed and checked by [#of], and converted to ranks by [#find(SortedSets)].
+/// The range of members in a call: parsed and checked by [#of], and converted to ranks by [#resolveRanks(SortedSets)].
 final class SortedSetRange {
     /// What the ends of a range are compared with.
     enum By {
@@ -17,60 +17,60 @@ final class SortedSetRange {
         LEX
     }
 
-    private final By by;
+    private final By rangeType;
 
     // The bounds of the range: ranks, scores or names. A name is null if the range is unbounded at that end.
-    private long firstRank;
-    private long lastRank;
+    private long requestedStartRank;
+    private long requestedStopRank;
     private double minScore;
     private double maxScore;
     private final Slice minName = new Slice();
     private final Slice maxName = new Slice();
-    private boolean minIsOpen;
-    private boolean maxIsOpen;
-    private boolean minIsBound;
-    private boolean maxIsBound;
+    private boolean isMinExclusive;
+    private boolean isMaxExclusive;
+    private boolean hasMinName;
+    private boolean hasMaxName;
     private boolean isEmpty;
 
-    private long from;
-    private long to;
+    private long fromRank;
+    private long toRank;
 
-    private SortedSetRange(By by) {
-        this.by = by;
+    private SortedSetRange(By rangeType) {
+        this.rangeType = rangeType;
     }
 
     /// @throws io.redpoll.node.error.CommandException if an end is not valid
-    static SortedSetRange of(By by, Slice min, Slice max) {
-        var range = new SortedSetRange(by);
-        switch (by) {
+    static SortedSetRange of(By rangeType, Slice min, Slice max) {
+        var range = new SortedSetRange(rangeType);
+        switch (rangeType) {
             case RANK -> {
-                range.firstRank = rank(min);
-                range.lastRank = rank(max);
+                range.requestedStartRank = parseRank(min);
+                range.requestedStopRank = parseRank(max);
             }
             case SCORE -> {
-                range.minIsOpen = isOpen(min);
-                range.minScore = score(min, range.minIsOpen);
-                range.maxIsOpen = isOpen(max);
-                range.maxScore = score(max, range.maxIsOpen);
+                range.isMinExclusive = isExclusive(min);
+                range.minScore = parseScoreBound(min, range.isMinExclusive);
+                range.isMaxExclusive = isExclusive(max);
+                range.maxScore = parseScoreBound(max, range.isMaxExclusive);
             }
-            case LEX -> range.readNames(min, max);
+            case LEX -> range.parseLexBounds(min, max);
         }
         return range;
     }
 
-    private static long rank(Slice text) {
+    private static long parseRank(Slice text) {
         if (!text.isLong()) {
             throw NOT_AN_INTEGER;
         }
         return text.toLong();
     }
 
-    private static boolean isOpen(Slice end) {
+    private static boolean isExclusive(Slice end) {
         return !end.isEmpty() && end.at(0) == '(';
     }
 
-    private static double score(Slice end, boolean isOpen) {
-        int skipped = isOpen ? 1 : 0;
+    private static double parseScoreBound(Slice end, boolean isExclusive) {
+        int skipped = isExclusive ? 1 : 0;
         double score = Doubles.parseLeniently(end.address() + skipped, end.length() - skipped);
         if (Double.isNaN(score)) {
             throw INVALID_SCORE_RANGE;
@@ -78,16 +78,16 @@ final class SortedSetRange {
         return score;
     }
 
-    private void readNames(Slice min, Slice max) {
-        minIsBound = isName(min);
-        maxIsBound = isName(max);
-        isEmpty = (!minIsBound && min.at(0) == '+') || (!maxIsBound && max.at(0) == '-');
-        minIsOpen = isOpen(min);
-        maxIsOpen = isOpen(max);
-        if (minIsBound) {
+    private void parseLexBounds(Slice min, Slice max) {
+        hasMinName = isName(min);
+        hasMaxName = isName(max);
+        isEmpty = (!hasMinName && min.at(0) == '+') || (!hasMaxName && max.at(0) == '-');
+        isMinExclusive = isExclusive(min);
+        isMaxExclusive = isExclusive(max);
+        if (hasMinName) {
             minName.point(min.address() + 1, min.length() - 1);
         }
-        if (maxIsBound) {
+        if (hasMaxName) {
             maxName.point(max.address() + 1, max.length() - 1);
         }
     }
@@ -104,26 +104,26 @@ final class SortedSetRange {
         throw NOT_A_LEX_RANGE;
     }
 
-    /// Finds the ranks of the range in the opened set; then [#from()] and [#count()] return them.
-    SortedSetRange find(SortedSets set) {
+    /// Finds the ranks of the range in the opened set; then [#fromRank()] and [#count()] return them.
+    SortedSetRange resolveRanks(SortedSets set) {
         long count = set.count();
-        switch (by) {
+        switch (rangeType) {
             case RANK -> {
-                from = Math.max(0, firstRank < 0 ? firstRank + count : firstRank);
-                to = Math.min(count - 1, lastRank < 0 ? lastRank + count : lastRank);
+                fromRank = Math.max(0, requestedStartRank < 0 ? requestedStartRank + count : requestedStartRank);
+                toRank = Math.min(count - 1, requestedStopRank < 0 ? requestedStopRank + count : requestedStopRank);
             }
             case SCORE -> {
-                from = set.countScoresBelow(minScore, minIsOpen);
-                to = set.countScoresBelow(maxScore, !maxIsOpen) - 1;
+                fromRank = set.countScoresBelow(minScore, isMinExclusive);
+                toRank = set.countScoresBelow(maxScore, !isMaxExclusive) - 1;
             }
             case LEX -> {
-                from = minIsBound ? set.countNamesBefore(minName, minIsOpen) : 0;
-                to = (maxIsBound ? set.countNamesBefore(maxName, !maxIsOpen) : count) - 1;
+                fromRank = hasMinName ? set.countNamesBefore(minName, isMinExclusive) : 0;
+                toRank = (hasMaxName ? set.countNamesBefore(maxName, !isMaxExclusive) : count) - 1;
             }
         }
-        if (isEmpty || count == 0 || to < from) {
-            from = 0;
-            to = -1;
+        if (isEmpty || count == 0 || toRank < fromRank) {
+            fromRank = 0;
+            toRank = -1;
         }
         return this;
     }
@@ -135,35 +135,36 @@ final class SortedSetRange {
     /// @param fromEnd whether the last member comes first
     void applyLimit(long offset, long limit, boolean fromEnd) {
         if (offset < 0 || offset >= count()) {
-            to = from - 1;
+            toRank = fromRank - 1;
             return;
         }
         long wanted = limit < 0 ? count() - offset : Math.min(limit, count() - offset);
         if (fromEnd) {
-            to -= offset;
-            from = to - wanted + 1;
+            toRank -= offset;
+            fromRank = toRank - wanted + 1;
         } else {
-            from += offset;
-            to = from + wanted - 1;
+            fromRank += offset;
+            toRank = fromRank + wanted - 1;
         }
     }
 
-    /// Converts ranks that count from the end to ranks that count from the start, in a set of `all` members.
-    void turn(long all) {
-        long first = all - 1 - to;
-        to = all - 1 - from;
-        from = first;
+    /// Converts ranks that count from the end to ranks that count from the start, in a set of `memberCount`
+    /// members.
+    void reverseRanks(long memberCount) {
+        long first = memberCount - 1 - toRank;
+        toRank = memberCount - 1 - fromRank;
+        fromRank = first;
     }
 
-    long from() {
-        return from;
+    long fromRank() {
+        return fromRank;
     }
 
-    long last() {
-        return to;
+    long toRank() {
+        return toRank;
     }
 
     long count() {
-        return to - from + 1;
+        return toRank - fromRank + 1;
     }
 }

@@ -20,9 +20,10 @@ import org.jspecify.annotations.Nullable;
 /// Ranges of sorted sets by rank, by score and, if all scores are equal, by name: commands that return, count, store
 /// and remove them.
 public final class SortedSetRangeCommands implements Family {
-    private static final String LOG_M = "O(log(N)+M) where N is the number of members and M that of those in the range";
+    private static final String RANGE_COMPLEXITY =
+            "O(log(N)+M) where N is the number of members and M that of those in the range";
 
-    private static final int STEPS_TO_STORE = 10;
+    private static final int STEPS_PER_STORED_MEMBER = 10;
 
     @Override
     public Group group() {
@@ -31,143 +32,146 @@ public final class SortedSetRangeCommands implements Family {
 
     /// The arguments of one of the many commands that return a range.
     private static final class RangeOptions {
-        By by;
-        boolean fromEnd;
+        By rangeType;
+        boolean isReversed;
         boolean withScores;
         long offset;
         long limit = -1;
         boolean isLimited;
 
-        RangeOptions(By by, boolean fromEnd) {
-            this.by = by;
-            this.fromEnd = fromEnd;
+        RangeOptions(By rangeType, boolean isReversed) {
+            this.rangeType = rangeType;
+            this.isReversed = isReversed;
         }
 
         /// Reads the options from an index on.
         ///
-        /// @param isOpen whether BYSCORE, BYLEX and REV are allowed
-        static RangeOptions read(Call call, int index, RangeOptions wanted, boolean isOpen, boolean mayShowScores) {
+        /// @param allowsByAndRev whether BYSCORE, BYLEX and REV are allowed
+        static RangeOptions parse(
+                Call call, int index, RangeOptions wanted, boolean allowsByAndRev, boolean allowsWithScores) {
             var options = call.optionsFrom(index);
             while (options.next()) {
-                if (mayShowScores && options.is("WITHSCORES")) {
+                if (allowsWithScores && options.is("WITHSCORES")) {
                     wanted.withScores = true;
                 } else if (options.is("LIMIT") && options.hasMore(2)) {
                     wanted.offset = options.nextLong();
                     wanted.limit = options.nextLong();
                     wanted.isLimited = true;
-                } else if (isOpen && options.is("REV")) {
-                    wanted.fromEnd = true;
-                } else if (isOpen && options.is("BYLEX")) {
-                    wanted.by = By.LEX;
-                } else if (isOpen && options.is("BYSCORE")) {
-                    wanted.by = By.SCORE;
+                } else if (allowsByAndRev && options.is("REV")) {
+                    wanted.isReversed = true;
+                } else if (allowsByAndRev && options.is("BYLEX")) {
+                    wanted.rangeType = By.LEX;
+                } else if (allowsByAndRev && options.is("BYSCORE")) {
+                    wanted.rangeType = By.SCORE;
                 } else {
                     throw SYNTAX;
                 }
             }
-            if (wanted.by == By.RANK && wanted.limit != -1) {
+            if (wanted.rangeType == By.RANK && wanted.limit != -1) {
                 throw LIMIT_NEEDS_BYSCORE_OR_BYLEX;
             }
-            wanted.isLimited &= wanted.by != By.RANK;
-            if (wanted.withScores && wanted.by == By.LEX) {
+            wanted.isLimited &= wanted.rangeType != By.RANK;
+            if (wanted.withScores && wanted.rangeType == By.LEX) {
                 throw WITHSCORES_WITH_BYLEX;
             }
             return wanted;
         }
 
         /// The range whose ends are the arguments at an index and after it.
-        SortedSetRange rangeAt(Call call, int index) {
-            boolean isTurned = fromEnd && by != By.RANK;
-            return SortedSetRange.of(by, call.at(isTurned ? index + 1 : index), call.at(isTurned ? index : index + 1));
+        SortedSetRange parseRangeAt(Call call, int index) {
+            boolean isTurned = isReversed && rangeType != By.RANK;
+            return SortedSetRange.of(
+                    rangeType, call.at(isTurned ? index + 1 : index), call.at(isTurned ? index : index + 1));
         }
 
         /// Finds the range in the opened set and applies the limit.
-        void find(Call call, SortedSetRange range) {
+        void resolveAndLimit(Call call, SortedSetRange range) {
             var set = call.sortedSets();
-            range.find(set);
-            if (by == By.RANK && fromEnd) {
-                range.turn(set.count());
+            range.resolveRanks(set);
+            if (rangeType == By.RANK && isReversed) {
+                range.reverseRanks(set.count());
             } else if (isLimited) {
-                range.applyLimit(offset, limit, fromEnd);
+                range.applyLimit(offset, limit, isReversed);
             }
         }
     }
 
-    private static void show(Call call, @Nullable RangeOptions given) {
-        boolean isOpen = given == null;
-        var wanted = RangeOptions.read(call, 4, given == null ? new RangeOptions(By.RANK, false) : given, isOpen, true);
-        var range = wanted.rangeAt(call, 2);
+    private static void replyRange(Call call, @Nullable RangeOptions presetOptions) {
+        boolean isOpen = presetOptions == null;
+        var wanted = RangeOptions.parse(
+                call, 4, presetOptions == null ? new RangeOptions(By.RANK, false) : presetOptions, isOpen, true);
+        var range = wanted.parseRangeAt(call, 2);
         var set = call.sortedSets();
         set.open(call.at(1));
-        wanted.find(call, range);
+        wanted.resolveAndLimit(call, range);
         call.expectWork(range.count());
         Score.begin(call, range.count(), wanted.withScores);
-        set.beginIteration(wanted.fromEnd ? range.last() : range.from(), wanted.fromEnd);
+        set.beginIteration(wanted.isReversed ? range.toRank() : range.fromRank(), wanted.isReversed);
         for (long left = range.count(); left > 0 && set.next(); left--) {
-            Score.member(call, set, wanted.withScores);
+            Score.replyCurrentMember(call, set, wanted.withScores);
         }
     }
 
     final Command zrange = reads(
                     "zrange key start:string stop:string [BYSCORE|BYLEX] [REV] [LIMIT offset count] [WITHSCORES]")
             .does("Returns the members of a range of ranks, scores or names.")
-            .since("1.2.0", LOG_M)
+            .since("1.2.0", RANGE_COMPLEXITY)
             .by(this::zrange);
 
     /// Replies with an array of members, with WITHSCORES also their scores; empty if there are none.
     void zrange(Call call) {
-        show(call, null);
+        replyRange(call, null);
     }
 
     final Command zrevrange = reads("zrevrange key start stop [WITHSCORES]")
             .does("Returns the members of a range of ranks, by descending score.")
-            .since("1.2.0", LOG_M)
+            .since("1.2.0", RANGE_COMPLEXITY)
             .by(this::zrevrange);
 
     /// Like [#zrange(Call)], the greatest score first.
     void zrevrange(Call call) {
-        show(call, new RangeOptions(By.RANK, true));
+        replyRange(call, new RangeOptions(By.RANK, true));
     }
 
     final Command zrangebyscore = reads("zrangebyscore key min:double max:double [WITHSCORES] [LIMIT offset count]")
             .does("Returns the members of a range of scores.")
-            .since("1.0.5", LOG_M)
+            .since("1.0.5", RANGE_COMPLEXITY)
             .by(this::zrangebyscore);
 
     /// Like [#zrange(Call)].
     void zrangebyscore(Call call) {
-        show(call, new RangeOptions(By.SCORE, false));
+        replyRange(call, new RangeOptions(By.SCORE, false));
     }
 
     final Command zrevrangebyscore = reads(
                     "zrevrangebyscore key max:double min:double [WITHSCORES] [LIMIT offset count]")
             .does("Returns the members of a range of scores, in descending order.")
-            .since("2.2.0", LOG_M)
+            .since("2.2.0", RANGE_COMPLEXITY)
             .by(this::zrevrangebyscore);
 
     /// Like [#zrange(Call)], the greatest score first.
     void zrevrangebyscore(Call call) {
-        show(call, new RangeOptions(By.SCORE, true));
+        replyRange(call, new RangeOptions(By.SCORE, true));
     }
 
     final Command zrangebylex = reads("zrangebylex key min max [LIMIT offset count]")
             .does("Returns the members of a range of names, if all scores are equal.")
-            .since("2.8.9", LOG_M)
+            .since("2.8.9", RANGE_COMPLEXITY)
             .by(this::zrangebylex);
 
     /// Replies with an array of members; empty if there are none.
     void zrangebylex(Call call) {
-        show(call, new RangeOptions(By.LEX, false));
+        replyRange(call, new RangeOptions(By.LEX, false));
     }
 
     final Command zrevrangebylex = reads("zrevrangebylex key max min [LIMIT offset count]")
             .does("Returns the members of a range of names in descending order, if all scores are equal.")
-            .since("2.8.9", LOG_M)
+            .since("2.8.9", RANGE_COMPLEXITY)
             .by(this::zrevrangebylex);
 
     /// Like [#zrangebylex(Call)].
     void zrevrangebylex(Call call) {
-        show(call, new RangeOptions(By.LEX, true));
+        replyRange(call, new RangeOptions(By.LEX, true));
     }
 
     final Command zrangestore = writes(
@@ -179,15 +183,15 @@ public final class SortedSetRangeCommands implements Family {
 
     /// Replies with how many members were stored; if there are none, the destination is deleted.
     void zrangestore(Call call) {
-        var wanted = RangeOptions.read(call, 5, new RangeOptions(By.RANK, false), true, false);
-        var range = wanted.rangeAt(call, 3);
+        var wanted = RangeOptions.parse(call, 5, new RangeOptions(By.RANK, false), true, false);
+        var range = wanted.parseRangeAt(call, 3);
         var set = call.sortedSets();
         set.openForWrite(call.at(2));
-        wanted.find(call, range);
-        call.expectWork(STEPS_TO_STORE * range.count());
-        journalRanksIfUndefined(call, "ZRANGESTORE", 2, wanted.by, range);
+        wanted.resolveAndLimit(call, range);
+        call.expectWork(STEPS_PER_STORED_MEMBER * range.count());
+        journalRanksIfScoresDiffer(call, "ZRANGESTORE", 2, wanted.rangeType, range);
         try (var result = set.beginResult()) {
-            set.beginIteration(range.from(), false);
+            set.beginIteration(range.fromRank(), false);
             long bytes = 0;
             for (long left = range.count(); left > 0 && set.next(); left--) {
                 bytes += set.member().length();
@@ -206,7 +210,7 @@ public final class SortedSetRangeCommands implements Family {
 
     /// Replies with the number, 0 if there is no key.
     void zcount(Call call) {
-        count(call, By.SCORE);
+        replyRangeCount(call, By.SCORE);
     }
 
     final Command zlexcount = reads("zlexcount key min max", FAST)
@@ -216,75 +220,76 @@ public final class SortedSetRangeCommands implements Family {
 
     /// Replies with the number, 0 if there is no key.
     void zlexcount(Call call) {
-        count(call, By.LEX);
+        replyRangeCount(call, By.LEX);
     }
 
-    private static void count(Call call, By by) {
+    private static void replyRangeCount(Call call, By by) {
         var range = SortedSetRange.of(by, call.at(2), call.at(3));
         var set = call.sortedSets();
         set.open(call.at(1));
-        call.reply().integer(range.find(set).count());
+        call.reply().integer(range.resolveRanks(set).count());
     }
 
     final Command zremrangebyrank = writes("zremrangebyrank key start stop")
             .does("Removes the members of a range of ranks.")
-            .since("2.0.0", LOG_M)
+            .since("2.0.0", RANGE_COMPLEXITY)
             .keyAccess(KeyAccess.DELETES)
             .by(this::zremrangebyrank);
 
     /// Replies with how many members were removed.
     void zremrangebyrank(Call call) {
-        remove(call, By.RANK, Event.ZREMRANGEBYRANK);
+        removeRange(call, By.RANK, Event.ZREMRANGEBYRANK);
     }
 
     final Command zremrangebyscore = writes("zremrangebyscore key min:double max:double")
             .does("Removes the members of a range of scores.")
-            .since("1.2.0", LOG_M)
+            .since("1.2.0", RANGE_COMPLEXITY)
             .keyAccess(KeyAccess.DELETES)
             .by(this::zremrangebyscore);
 
     /// Replies with how many members were removed.
     void zremrangebyscore(Call call) {
-        remove(call, By.SCORE, Event.ZREMRANGEBYSCORE);
+        removeRange(call, By.SCORE, Event.ZREMRANGEBYSCORE);
     }
 
     final Command zremrangebylex = writes("zremrangebylex key min max")
             .does("Removes the members of a range of names, if all scores are equal.")
-            .since("2.8.9", LOG_M)
+            .since("2.8.9", RANGE_COMPLEXITY)
             .keyAccess(KeyAccess.DELETES)
             .by(this::zremrangebylex);
 
     /// Replies with how many members were removed.
     void zremrangebylex(Call call) {
-        remove(call, By.LEX, Event.ZREMRANGEBYLEX);
+        removeRange(call, By.LEX, Event.ZREMRANGEBYLEX);
     }
 
-    private static void remove(Call call, By by, Event event) {
+    private static void removeRange(Call call, By by, Event event) {
         var range = SortedSetRange.of(by, call.at(2), call.at(3));
         var set = call.sortedSets();
         set.openForWrite(call.at(1));
-        range.find(set);
+        range.resolveRanks(set);
         call.expectWork(range.count());
-        journalRanksIfUndefined(call, "ZREMRANGEBYRANK", 1, by, range);
-        set.removeRange(range.from(), range.count());
+        journalRanksIfScoresDiffer(call, "ZREMRANGEBYRANK", 1, by, range);
+        set.removeRange(range.fromRank(), range.count());
         set.finishChanges(event);
         call.reply().integer(range.count());
     }
 
     /// Journals a range of names as ranks if the scores of the opened set differ. The range then depends on the
     /// encoding, which may be another one on a replica or after a restart.
-    private static void journalRanksIfUndefined(Call call, String command, int keys, By by, SortedSetRange range) {
+    private static void journalRanksIfScoresDiffer(
+            Call call, String command, int keyCount, By by, SortedSetRange range) {
         var set = call.sortedSets();
         set.beginIteration(0, false);
         if (by != By.LEX || !set.next() || set.countScoresBelow(set.score(), true) == set.count()) {
             return;
         }
-        var record = call.journalAs(keys + 3);
+        var record = call.journalAs(keyCount + 3);
         record.bulk(command);
-        for (int i = 1; i <= keys; i++) {
+        for (int i = 1; i <= keyCount; i++) {
             record.bulk(call.at(i));
         }
-        record.bulk(range.count() == 0 ? set.count() : range.from());
-        record.bulk(range.last());
+        record.bulk(range.count() == 0 ? set.count() : range.fromRank());
+        record.bulk(range.toRank());
     }
 }

@@ -43,8 +43,8 @@ public final class StreamCommands implements Family {
     /// nothing is added, and the reply is the original id. Journalled with the complete id, and with the exact
     /// length after a trim.
     void xadd(Call call) {
-        var options = StreamTrimOptions.read(call, true);
-        int idAt = options.end();
+        var options = StreamTrimOptions.parse(call, true);
+        int idAt = options.endIndex();
         int pairs = (call.count() - idAt - 1) / 2;
         if (pairs < 1 || (call.count() - idAt) % 2 == 0) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
@@ -55,25 +55,25 @@ public final class StreamCommands implements Family {
             call.reply().nil(); // the master has detected a duplicate: it names the ids of new entries
             return;
         }
-        boolean isSeqOpen = !isOpen && isSeqOpen(wanted);
+        boolean isSeqOpen = !isOpen && hasAutoSequence(wanted);
         var id = StreamId.MIN;
         if (isSeqOpen) {
-            id = new StreamId(StreamIds.number(wanted, 0, wanted.length() - 2), 0);
+            id = new StreamId(StreamIds.parseUnsignedLong(wanted, 0, wanted.length() - 2), 0);
         } else if (!isOpen) {
             id = StreamIds.parse(wanted, 0);
         }
         if (!isOpen) {
-            requireOwnId(call, options);
+            refuseIdmpWithExplicitId(call, options);
             if (!isSeqOpen && id.equals(StreamId.MIN)) {
                 throw CommandException.STREAM_ID_ZERO;
             }
         }
         var stream = call.streams();
-        if (!stream.openForWrite(call.at(1)) && options.makesNoStream()) {
+        if (!stream.openForWrite(call.at(1)) && options.hasNoMkStream()) {
             call.reply().nil();
             return;
         }
-        var producerId = options.hasProducer() ? options.producerId(call) : null;
+        var producerId = options.hasProducer() ? options.idempotentId(call) : null;
         if (producerId != null && isOpen && stream.exists()) {
             var known = stream.producerIds().findEntryId(options.producer(call), producerId);
             if (known != null) {
@@ -82,17 +82,17 @@ public final class StreamCommands implements Family {
                 return;
             }
         }
-        id = isOpen ? nextId(stream, call.nowMs()) : requireNext(stream, id, isSeqOpen);
+        id = isOpen ? generateNextId(stream, call.nowMs()) : resolveIdAfterLast(stream, id, isSeqOpen);
         if (!Streams.isStorable(call::at, idAt + 1, pairs)) {
             throw CommandException.ELEMENTS_TOO_LARGE;
         }
         if (stream.exists()) {
-            options.expectTrim(call);
+            options.expectTrimWork(call);
         } else {
             stream.create();
         }
         stream.append(id, call::at, idAt + 1, pairs);
-        long trimmedCount = options.isTrimmed() ? stream.trim(options.trim(stream.limits())) : 0;
+        long trimmedCount = options.hasTrimStrategy() ? stream.trim(options.toStreamTrim(stream.limits())) : 0;
         stream.finishChanges(Event.XADD);
         if (trimmedCount > 0) {
             stream.reportEvent(Event.XTRIM);
@@ -101,29 +101,29 @@ public final class StreamCommands implements Family {
             journal(call, options, id);
         }
         if (producerId != null) {
-            StreamProducerCommands.add(call, options.producer(call), producerId, id);
+            StreamProducerCommands.recordIdempotentId(call, options.producer(call), producerId, id);
         }
         call.reply().bulk(stream.idText(id));
     }
 
     /// Refuses IDMP with an explicit id, because such an entry cannot be added twice anyway. Commands from other
     /// servers are exempt, because servers always send explicit ids.
-    private static void requireOwnId(Call call, StreamTrimOptions options) {
+    private static void refuseIdmpWithExplicitId(Call call, StreamTrimOptions options) {
         if (options.hasProducer() && !call.isFromServer()) {
             throw CommandException.error("syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
         }
     }
 
     /// Whether the text has the form `ms-*`.
-    private static boolean isSeqOpen(Slice text) {
+    private static boolean hasAutoSequence(Slice text) {
         int length = text.length();
         return length > 2
                 && text.at(length - 1) == '*'
                 && text.at(length - 2) == '-'
-                && StreamIds.isNumber(text, 0, length - 2);
+                && StreamIds.isUnsignedLong(text, 0, length - 2);
     }
 
-    private static StreamId nextId(Streams stream, long nowMs) {
+    private static StreamId generateNextId(Streams stream, long nowMs) {
         var last = lastId(stream);
         if (last.equals(StreamId.MAX)) {
             throw CommandException.STREAM_IDS_EXHAUSTED;
@@ -131,12 +131,12 @@ public final class StreamCommands implements Family {
         return Long.compareUnsigned(nowMs, last.ms()) > 0 ? new StreamId(nowMs, 0) : last.next();
     }
 
-    private static StreamId requireNext(Streams stream, StreamId id, boolean isSeqOpen) {
+    private static StreamId resolveIdAfterLast(Streams stream, StreamId id, boolean hasAutoSequence) {
         var last = lastId(stream);
         if (last.equals(StreamId.MAX)) {
             throw CommandException.STREAM_IDS_EXHAUSTED;
         }
-        if (isSeqOpen && id.ms() == last.ms()) {
+        if (hasAutoSequence && id.ms() == last.ms()) {
             if (last.seq() == -1) {
                 throw CommandException.ELEMENTS_TOO_LARGE; // Redis has this error, too
             }
@@ -153,8 +153,8 @@ public final class StreamCommands implements Family {
     }
 
     private static void journal(Call call, StreamTrimOptions options, StreamId id) {
-        int idAt = options.end();
-        var record = call.journalAs(2 + options.words() + call.count() - idAt);
+        int idAt = options.endIndex();
+        var record = call.journalAs(2 + options.journalArgumentCount() + call.count() - idAt);
         record.bulk(JournalKeywords.XADD);
         record.bulk(call.at(1));
         options.write(record, call.streams().content().length());
@@ -174,15 +174,15 @@ public final class StreamCommands implements Family {
     /// Replies with the number of entries that were removed. Journalled with the remaining length if the trim was
     /// approximate.
     void xtrim(Call call) {
-        var options = StreamTrimOptions.read(call, false);
+        var options = StreamTrimOptions.parse(call, false);
         var stream = call.streams();
         if (stream.openForWrite(call.at(1))) {
-            options.expectTrim(call);
+            options.expectTrimWork(call);
         }
-        long trimmedCount = stream.trim(options.trim(stream.limits()));
+        long trimmedCount = stream.trim(options.toStreamTrim(stream.limits()));
         stream.finishChanges(Event.XTRIM);
         if (trimmedCount > 0 && options.isApproximate()) {
-            var record = call.journalAs(2 + options.words());
+            var record = call.journalAs(2 + options.journalArgumentCount());
             record.bulk(JournalKeywords.XTRIM);
             record.bulk(call.at(1));
             options.write(record, stream.content().length());
@@ -209,7 +209,7 @@ public final class StreamCommands implements Family {
 
     /// Replies with an array of entries, each with its id and an array of fields and values; empty if there is no key.
     void xrange(Call call) {
-        replyRange(call, StreamIds.from(call.at(2)), StreamIds.to(call.at(3)), false);
+        replyRange(call, StreamIds.parseRangeStart(call.at(2)), StreamIds.parseRangeEnd(call.at(3)), false);
     }
 
     final Command xrevrange = reads("xrevrange key end:string start:string [COUNT count]")
@@ -219,8 +219,8 @@ public final class StreamCommands implements Family {
 
     /// Like XRANGE, in the opposite order.
     void xrevrange(Call call) {
-        var from = StreamIds.from(call.at(3));
-        replyRange(call, from, StreamIds.to(call.at(2)), true);
+        var from = StreamIds.parseRangeStart(call.at(3));
+        replyRange(call, from, StreamIds.parseRangeEnd(call.at(2)), true);
     }
 
     private static void replyRange(Call call, StreamId from, StreamId to, boolean isBackward) {
@@ -242,7 +242,7 @@ public final class StreamCommands implements Family {
             return;
         }
         StreamEntries entries = isBackward ? stream.entriesBackward(to, from) : stream.entries(from, to);
-        StreamIds.replyEach(call, entries, Math.max(0, count));
+        StreamIds.replyEntries(call, entries, Math.max(0, count));
     }
 
     final Command xdel = writes("xdel key id [id ...]", FAST)
@@ -258,7 +258,7 @@ public final class StreamCommands implements Family {
             call.reply().integer(0);
             return;
         }
-        var ids = idsFrom(call, 2, call.count());
+        var ids = parseIds(call, 2, call.count());
         call.expectWork(ids.length * stream.lookupSteps());
         int deleted = 0;
         for (var id : ids) {
@@ -271,7 +271,7 @@ public final class StreamCommands implements Family {
     }
 
     /// Parses the arguments from one index up to another, exclusive, as ids.
-    static StreamId[] idsFrom(Call call, int from, int to) {
+    static StreamId[] parseIds(Call call, int from, int to) {
         var ids = new StreamId[to - from];
         for (int i = 0; i < ids.length; i++) {
             ids[i] = StreamIds.parse(call.at(from + i), 0);
@@ -288,23 +288,23 @@ public final class StreamCommands implements Family {
     /// Replies with an array with a number for each id: −1 if there is no such entry, 1 if it was deleted, 2 if a group
     /// still refers to it.
     void xdelex(Call call) {
-        var asked = Deletion.read(call, 2);
+        var asked = Deletion.parse(call, 2);
         var stream = call.streams();
         boolean exists = stream.openForWrite(call.at(1));
-        if (exists && asked.references != References.KEEP) {
+        if (exists && asked.referencePolicy != References.KEEP) {
             StreamTrimOptions.expectLookups(call, asked.ids.length);
         } else if (exists) {
             call.expectWork(asked.ids.length * stream.lookupSteps());
         }
         call.reply().array(asked.ids.length);
         for (var id : asked.ids) {
-            call.reply().integer(exists ? delete(stream, id, asked.references) : -1);
+            call.reply().integer(exists ? deleteEntry(stream, id, asked.referencePolicy) : -1);
         }
         stream.finishChanges(Event.XDEL);
     }
 
     /// Deletes an entry; −1 if there is none, 1 if it was deleted, 2 if a group still refers to it.
-    static int delete(Streams stream, StreamId id, References references) {
+    static int deleteEntry(Streams stream, StreamId id, References references) {
         if (!stream.hasEntry(id)) {
             return -1;
         }
@@ -320,28 +320,28 @@ public final class StreamCommands implements Family {
 
     /// The arguments `[KEEPREF|DELREF|ACKED] IDS numids id …`.
     static final class Deletion {
-        private final References references;
+        private final References referencePolicy;
         private final StreamId[] ids;
 
-        private Deletion(References references, StreamId[] ids) {
-            this.references = references;
+        private Deletion(References referencePolicy, StreamId[] ids) {
+            this.referencePolicy = referencePolicy;
             this.ids = ids;
         }
 
-        References references() {
-            return references;
+        References referencePolicy() {
+            return referencePolicy;
         }
 
         StreamId[] ids() {
             return ids;
         }
 
-        static Deletion read(Call call, int from) {
+        static Deletion parse(Call call, int from) {
             int at = from;
             var references = References.KEEP;
             StreamId[] ids = null;
             while (at < call.count()) {
-                var given = StreamTrimOptions.referencesOf(call.at(at));
+                var given = StreamTrimOptions.parseReferencePolicy(call.at(at));
                 if (given != null) {
                     references = given;
                     at++;
@@ -355,7 +355,7 @@ public final class StreamCommands implements Family {
                     }
                     int begin = at + 2;
                     at = begin + (int) count;
-                    ids = idsFrom(call, begin, at);
+                    ids = parseIds(call, begin, at);
                 } else {
                     throw SYNTAX;
                 }

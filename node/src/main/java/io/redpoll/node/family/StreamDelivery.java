@@ -17,40 +17,40 @@ import org.jspecify.annotations.Nullable;
 /// journals the same commands as Redis, so that the same entries are pending after a replay.
 final class StreamDelivery {
     /// The most entries in one XCLAIM of the journal.
-    private static final int IDS_MAX = 1000;
+    private static final int IDS_PER_XCLAIM_MAX = 1000;
 
     /// The cost of adding an entry to the reply, marking it as pending and journalling it, in the steps of
     /// `Call.expect`.
-    static final int STEPS_TO_DELIVER = 10;
+    static final int STEPS_PER_DELIVERY = 10;
 
     /// About the memory of a pending entry and its records, without names.
     private static final int ENTRY_BYTES = 400;
 
     /// The limit for one command, even without a ceiling, so that its record fits into a buffer.
-    private static final long BYTES_MAX = 1L << 30;
+    private static final long RESERVED_BYTES_MAX = 1L << 30;
 
     /// The most records that reading the first entry of a stream writes.
-    private static final int RECORDS_OF_A_READ = 4;
+    private static final int RECORDS_PER_READ_MAX = 4;
 
     /// One for a new consumer. The journal holds the text of each record twice.
-    private static final int COPIES_OF_NAMES = 1 + 2 * RECORDS_OF_A_READ;
+    private static final int COPIES_OF_NAMES = 1 + 2 * RECORDS_PER_READ_MAX;
 
     private final Call call;
     private final Streams stream;
     private final Slice key;
     private final StreamGroup group;
-    private final Slice name;
+    private final Slice consumerName;
     private final long nowMs;
 
     private @Nullable StreamConsumer consumer;
-    private boolean isNew;
+    private boolean isConsumerNew;
 
-    StreamDelivery(Call call, Slice key, StreamGroup group, Slice name) {
+    StreamDelivery(Call call, Slice key, StreamGroup group, Slice consumerName) {
         this.call = call;
         this.stream = call.streams();
         this.key = key;
         this.group = group;
-        this.name = name;
+        this.consumerName = consumerName;
         this.nowMs = stream.nowMs();
     }
 
@@ -59,19 +59,19 @@ final class StreamDelivery {
     /// memory is full.
     ///
     /// @throws CommandException if there is no memory for a new consumer
-    static void requireConsumer(Call call, StreamGroup group, Slice name) {
-        if (group.findConsumer(name) == null) {
-            call.requireMemory(name.length());
+    static void requireMemoryForConsumer(Call call, StreamGroup group, Slice consumerName) {
+        if (group.findConsumer(consumerName) == null) {
+            call.requireMemory(consumerName.length());
         }
     }
 
     /// Reserves the memory to claim this many entries. Call it before the command changes anything.
-    void reserve(long entries) {
-        reserve(call, entries * bytesPerClaim());
+    void reserveForClaims(long entryCount) {
+        reserveBytes(call, entryCount * bytesPerClaim());
     }
 
-    private static void reserve(Call call, long bytes) {
-        if (bytes > BYTES_MAX && !call.cannotBeRefused()) {
+    private static void reserveBytes(Call call, long bytes) {
+        if (bytes > RESERVED_BYTES_MAX && !call.cannotBeRefused()) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
         call.memory().reserve(bytes);
@@ -80,31 +80,31 @@ final class StreamDelivery {
     /// Reserves the memory to read the first entry of each stream. Call it before the command changes anything.
     ///
     /// @param nameBytes the length of key, group and consumer, added up over all streams
-    static void reserveReads(Call call, int streams, long nameBytes) {
+    static void reserveForReads(Call call, int streams, long nameBytes) {
         call.memory().requireRoom(0);
-        reserve(call, COPIES_OF_NAMES * nameBytes + (long) RECORDS_OF_A_READ * ENTRY_BYTES * streams);
+        reserveBytes(call, COPIES_OF_NAMES * nameBytes + (long) RECORDS_PER_READ_MAX * ENTRY_BYTES * streams);
     }
 
     /// The journal repeats all names for each claimed entry, and holds that text twice.
     private long bytesPerClaim() {
-        return ENTRY_BYTES + 2L * (key.length() + (long) group.name().length() + name.length());
+        return ENTRY_BYTES + 2L * (key.length() + (long) group.name().length() + consumerName.length());
     }
 
-    /// Reserves the memory for one more entry; [#reserveReads] has done that for the first one.
+    /// Reserves the memory for one more entry; [#reserveForReads] has done that for the first one.
     ///
     /// @return false if the read must end early
     private boolean tryReserveNext(int delivered) {
-        return delivered == 0 || call.memory().tryReserveMore(bytesPerClaim(), BYTES_MAX);
+        return delivered == 0 || call.memory().tryReserveMore(bytesPerClaim(), RESERVED_BYTES_MAX);
     }
 
     /// The consumer, created if necessary.
-    StreamConsumer consumer() {
+    StreamConsumer findOrCreateConsumer() {
         var known = consumer;
         if (known == null) {
-            known = group.findConsumer(name);
+            known = group.findConsumer(consumerName);
             if (known == null) {
-                known = stream.groups().createConsumer(group, name, nowMs);
-                isNew = true;
+                known = stream.groups().createConsumer(group, consumerName, nowMs);
+                isConsumerNew = true;
             }
             consumer = known;
             known.setSeenMs(nowMs);
@@ -113,21 +113,21 @@ final class StreamDelivery {
     }
 
     /// Creates the consumer if it does not exist. Since Redis 7.2, this happens even if there is no entry to deliver.
-    void createConsumer() {
-        consumer();
-        if (isNew) {
-            journalConsumer();
+    void ensureConsumerExists() {
+        findOrCreateConsumer();
+        if (isConsumerNew) {
+            journalCreateConsumer();
         }
     }
 
     /// Replies with an array of the entries that the group has not received yet. There must be at least one.
     ///
     /// @param count the maximum number of entries; 0 for no limit
-    void replyNew(long count, boolean noAck) {
+    void replyNewEntries(long count, boolean noAck) {
         var reply = call.reply();
         int mark = reply.size();
-        reply.insertArrayHeader(mark, addNew(count, noAck, false));
-        end();
+        reply.insertArrayHeader(mark, deliverNewEntries(count, noAck, false));
+        markStreamChanged();
     }
 
     /// Claims idle entries for the consumer. Replies with an array of these entries, followed by entries that the
@@ -135,9 +135,9 @@ final class StreamDelivery {
     /// it was delivered.
     ///
     /// @param count the maximum number of entries; 0 for no limit
-    void replyClaimed(IdleEntries idle, long count, boolean noAck) {
-        createConsumer();
-        var reader = consumer();
+    void claimIdleAndReply(IdleEntries idle, long count, boolean noAck) {
+        ensureConsumerExists();
+        var reader = findOrCreateConsumer();
         var reply = call.reply();
         int mark = reply.size();
         int claimed = 0;
@@ -147,36 +147,36 @@ final class StreamDelivery {
             }
             var entry = stream.entries(pending.id(), pending.id());
             entry.next();
-            replyWithDelivery(entry, nowMs - pending.deliveredMs(), pending.count());
+            replyWithDeliveryInfo(entry, nowMs - pending.deliveredMs(), pending.deliveryCount());
             var id = pending.id();
-            stream.groups().recordDelivery(group, reader, id.ms(), id.seq(), nowMs, pending.count() + 1);
+            stream.groups().recordDelivery(group, reader, id.ms(), id.seq(), nowMs, pending.deliveryCount() + 1);
             reader.setActiveMs(nowMs);
-            journalClaim(id, nowMs, pending.count() + 1);
+            journalClaim(id, nowMs, pending.deliveryCount() + 1);
             claimed++;
         }
         boolean isFull = claimed == IdleEntries.ENTRIES_MAX || (count > 0 && claimed == count);
-        int fresh = isFull || !hasNew() ? 0 : addNew(count == 0 ? 0 : count - claimed, noAck, true);
+        int fresh = isFull || !hasNewEntries() ? 0 : deliverNewEntries(count == 0 ? 0 : count - claimed, noAck, true);
         reply.insertArrayHeader(mark, claimed + fresh);
-        end();
+        markStreamChanged();
     }
 
-    private void replyWithDelivery(StreamEntries entry, long idleMs, long count) {
+    private void replyWithDeliveryInfo(StreamEntries entry, long idleMs, long deliveryCount) {
         call.reply().array(4);
-        StreamIds.replyParts(call.reply(), entry);
+        StreamIds.replyIdAndFields(call.reply(), entry);
         call.reply().integer(idleMs);
-        call.reply().integer(count);
+        call.reply().integer(deliveryCount);
     }
 
     /// Whether there are entries that the group has not received yet.
-    boolean hasNew() {
+    boolean hasNewEntries() {
         var last = group.lastDeliveredId();
         return !last.equals(StreamId.MAX)
                 && stream.entries(last.next(), StreamId.MAX).next();
     }
 
     /// Adds the entries that the group has not received yet to the reply, and returns their number.
-    private int addNew(long count, boolean noAck, boolean showsDelivery) {
-        var reader = consumer();
+    private int deliverNewEntries(long count, boolean noAck, boolean showsDelivery) {
+        var reader = findOrCreateConsumer();
         if (!noAck) {
             reader.setActiveMs(nowMs);
         }
@@ -185,9 +185,9 @@ final class StreamDelivery {
         var entries = stream.entries(from, StreamId.MAX);
         while ((count == 0 || shown < count) && entries.next() && tryReserveNext(shown)) {
             if (showsDelivery) {
-                replyWithDelivery(entries, 0, 0);
+                replyWithDeliveryInfo(entries, 0, 0);
             } else {
-                StreamIds.reply(call.reply(), entries);
+                StreamIds.replyEntry(call.reply(), entries);
             }
             stream.groups().advanceReadPosition(group, entries.ms(), entries.seq());
             if (!noAck) {
@@ -196,34 +196,34 @@ final class StreamDelivery {
             shown++;
         }
         if (!noAck) {
-            journalNew(from, shown);
-        } else if (isNew) {
-            journalConsumer();
+            journalNewDeliveries(from, shown);
+        } else if (isConsumerNew) {
+            journalCreateConsumer();
         }
-        journalLast();
+        journalLastDeliveredId();
         return shown;
     }
 
-    private void journalNew(StreamId from, int shown) {
+    private void journalNewDeliveries(StreamId from, int entryCount) {
         var entries = stream.entries(from, StreamId.MAX);
         var record = call.journalRecord();
         int left = 0;
-        for (int i = 0; i < shown && entries.next(); i++) {
+        for (int i = 0; i < entryCount && entries.next(); i++) {
             if (left == 0) {
-                left = Math.min(IDS_MAX, shown - i);
-                record = beginClaim(left);
+                left = Math.min(IDS_PER_XCLAIM_MAX, entryCount - i);
+                record = beginXclaimRecord(left);
             }
             record.bulk(entries.idText());
             if (--left == 0) {
-                endClaim(record, nowMs, 1);
+                endXclaimRecord(record, nowMs, 1);
             }
         }
     }
 
     /// Replies with an array of the consumer's unacknowledged entries after the given id, with nil for a deleted entry.
-    void replyPending(StreamId after, long count) {
-        createConsumer();
-        var reader = consumer();
+    void replyPendingEntries(StreamId after, long count) {
+        ensureConsumerExists();
+        var reader = findOrCreateConsumer();
         var reply = call.reply();
         int mark = reply.size();
         int shown = 0;
@@ -234,7 +234,7 @@ final class StreamDelivery {
                 && tryReserveNext(shown)) {
             var entry = stream.entries(pending.id(), pending.id());
             if (entry.next()) {
-                StreamIds.reply(reply, entry);
+                StreamIds.replyEntry(reply, entry);
                 stream.groups().deliverAgain(group, pending, nowMs);
                 journalClaim(pending.idText(), nowMs, pending.deliveryCount());
             } else {
@@ -245,34 +245,34 @@ final class StreamDelivery {
             shown++;
         }
         reply.insertArrayHeader(mark, shown);
-        end();
+        markStreamChanged();
     }
 
     /// Whether the consumer was created by this call.
-    boolean madeConsumer() {
-        return isNew;
+    boolean hasCreatedConsumer() {
+        return isConsumerNew;
     }
 
     /// Marks the stream as changed, with a keyspace event only if the consumer is new. Must be called last.
-    void end() {
-        if (isNew) {
+    void markStreamChanged() {
+        if (isConsumerNew) {
             stream.finishChanges(Event.XGROUP_CREATECONSUMER);
         } else {
             stream.finishChangesSilently();
         }
     }
 
-    void journalConsumer() {
+    void journalCreateConsumer() {
         var record = call.journalAs(5);
         record.bulk(JournalKeywords.XGROUP);
         record.bulk("CREATECONSUMER");
         record.bulk(key);
         record.bulk(group.name());
-        record.bulk(name);
+        record.bulk(consumerName);
     }
 
     /// Journals how far the group has read.
-    void journalLast() {
+    void journalLastDeliveredId() {
         var record = call.journalAs(7);
         record.bulk(JournalKeywords.XGROUP);
         record.bulk("SETID");
@@ -285,32 +285,32 @@ final class StreamDelivery {
 
     /// Journals that an entry is pending for the consumer. If the entry was deleted, the record removes it from the
     /// pending entries instead.
-    void journalClaim(Slice id, long deliveredMs, long count) {
-        var record = beginClaim(1);
+    void journalClaim(Slice id, long deliveredMs, long deliveryCount) {
+        var record = beginXclaimRecord(1);
         record.bulk(id);
-        endClaim(record, deliveredMs, count);
+        endXclaimRecord(record, deliveredMs, deliveryCount);
     }
 
     /// Like [#journalClaim(Slice, long, long)].
-    void journalClaim(StreamId id, long deliveredMs, long count) {
-        journalClaim(stream.idText(id), deliveredMs, count);
+    void journalClaim(StreamId id, long deliveredMs, long deliveryCount) {
+        journalClaim(stream.idText(id), deliveredMs, deliveryCount);
     }
 
-    private RespWriter beginClaim(int ids) {
-        var record = call.journalAs(5 + ids + 8);
+    private RespWriter beginXclaimRecord(int idCount) {
+        var record = call.journalAs(5 + idCount + 8);
         record.bulk(JournalKeywords.XCLAIM);
         record.bulk(key);
         record.bulk(group.name());
-        record.bulk(name);
+        record.bulk(consumerName);
         record.bulk(0);
         return record;
     }
 
-    private void endClaim(RespWriter record, long deliveredMs, long count) {
+    private void endXclaimRecord(RespWriter record, long deliveredMs, long deliveryCount) {
         record.bulk("TIME");
         record.bulk(deliveredMs);
         record.bulk("RETRYCOUNT");
-        record.bulk(count);
+        record.bulk(deliveryCount);
         record.bulk("FORCE");
         record.bulk("JUSTID");
         record.bulk("LASTID");

@@ -50,16 +50,16 @@ public final class StreamGroupCommands implements Family {
             if (options.is("MKSTREAM")) {
                 makesStream = true;
             } else if (options.is("ENTRIESREAD") && options.hasMore(1)) {
-                read = entriesRead(options.nextLong());
+                read = requireValidEntriesRead(options.nextLong());
             } else {
-                throw badCall(call);
+                throw subcommandSyntaxError(call);
             }
         }
         var stream = call.streams();
         if (!stream.openForWrite(call.at(2)) && !makesStream) {
             throw CommandException.XGROUP_WITHOUT_KEY;
         }
-        var last = lastId(call, stream);
+        var last = parseLastDeliveredId(call, stream);
         if (stream.exists() && stream.content().findGroup(call.at(3)) != null) {
             throw CommandException.BUSY_GROUP;
         }
@@ -82,7 +82,7 @@ public final class StreamGroupCommands implements Family {
         call.reply().ok();
     }
 
-    private static long entriesRead(long given) {
+    private static long requireValidEntriesRead(long given) {
         if (given < StreamGroup.ENTRIES_READ_UNKNOWN) {
             throw CommandException.NEGATIVE_ENTRIES_READ;
         }
@@ -90,12 +90,12 @@ public final class StreamGroupCommands implements Family {
     }
 
     /// As in Redis: the error does not say what is wrong with the options (server.c, addReplySubcommandSyntaxError).
-    private static CommandException badCall(Call call) {
+    private static CommandException subcommandSyntaxError(Call call) {
         return CommandException.wrongSubcommandOptions(
                 call.at(0).toString(), call.at(1).toString());
     }
 
-    private static StreamId lastId(Call call, Streams stream) {
+    private static StreamId parseLastDeliveredId(Call call, Streams stream) {
         if (call.at(4).is("$")) {
             return stream.exists() ? stream.content().lastId() : StreamId.MIN;
         }
@@ -113,15 +113,15 @@ public final class StreamGroupCommands implements Family {
         var options = call.optionsFrom(5);
         while (options.next()) {
             if (!options.is("ENTRIESREAD") || !options.hasMore(1)) {
-                throw badCall(call);
+                throw subcommandSyntaxError(call);
             }
-            read = entriesRead(options.nextLong());
+            read = requireValidEntriesRead(options.nextLong());
         }
         var stream = call.streams();
-        var group = claimGroup(call, stream);
+        var group = openGroupForWrite(call, stream);
         var id = call.at(4);
         // As in Redis, `-` and `+` are allowed for SETID, but not for CREATE.
-        var last = id.is("-") || id.is("+") ? StreamIds.from(id) : lastId(call, stream);
+        var last = id.is("-") || id.is("+") ? StreamIds.parseRangeStart(id) : parseLastDeliveredId(call, stream);
         stream.groups().setReadPosition(group, last, read);
         stream.finishChanges(Event.XGROUP_SETID);
         if (call.at(4).is("$")) {
@@ -137,7 +137,7 @@ public final class StreamGroupCommands implements Family {
         call.reply().ok();
     }
 
-    private static StreamGroup claimGroup(Call call, Streams stream) {
+    private static StreamGroup openGroupForWrite(Call call, Streams stream) {
         if (!stream.openForWrite(call.at(2))) {
             throw CommandException.XGROUP_WITHOUT_KEY;
         }
@@ -178,7 +178,7 @@ public final class StreamGroupCommands implements Family {
     /// Replies with 1, or with 0 if the consumer exists.
     void xgroupCreateconsumer(Call call) {
         var stream = call.streams();
-        var group = claimGroup(call, stream);
+        var group = openGroupForWrite(call, stream);
         boolean isNew = group.findConsumer(call.at(4)) == null;
         if (isNew) {
             stream.groups().createConsumer(group, call.at(4), stream.nowMs());
@@ -196,7 +196,7 @@ public final class StreamGroupCommands implements Family {
     /// Replies with the number of entries that were pending for the consumer, 0 if there is no such consumer.
     void xgroupDelconsumer(Call call) {
         var stream = call.streams();
-        var group = claimGroup(call, stream);
+        var group = openGroupForWrite(call, stream);
         var consumer = group.findConsumer(call.at(4));
         long pending = 0;
         if (consumer != null) {
@@ -227,7 +227,7 @@ public final class StreamGroupCommands implements Family {
             return;
         }
         int acknowledged = 0;
-        for (var id : StreamCommands.idsFrom(call, 3, call.count())) {
+        for (var id : StreamCommands.parseIds(call, 3, call.count())) {
             if (stream.groups().acknowledge(group, id.ms(), id.seq())) {
                 acknowledged++;
             }
@@ -245,7 +245,7 @@ public final class StreamGroupCommands implements Family {
     /// Replies with an array, for each entry −1 if it was not pending, 1 if it was acknowledged and deleted, 2 if it
     /// was acknowledged and another group still refers to it.
     void xackdel(Call call) {
-        var asked = StreamCommands.Deletion.read(call, 3);
+        var asked = StreamCommands.Deletion.parse(call, 3);
         var stream = call.streams();
         var group = stream.openForWrite(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
         if (group != null) {
@@ -256,7 +256,7 @@ public final class StreamGroupCommands implements Family {
         for (var id : asked.ids()) {
             int result = -1;
             if (group != null && stream.groups().acknowledge(group, id.ms(), id.seq())) {
-                result = StreamCommands.delete(stream, id, asked.references());
+                result = StreamCommands.deleteEntry(stream, id, asked.referencePolicy());
                 isDeleted |= result == 1;
                 result = result == -1 ? 1 : result; // was deleted before
             }

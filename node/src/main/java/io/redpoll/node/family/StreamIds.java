@@ -10,18 +10,18 @@ import org.jspecify.annotations.Nullable;
 
 /// Parses ids of streams, and writes entries to replies.
 final class StreamIds {
-    private static final int LENGTH_MAX = 127;
-    private static final int DIGITS_SAFE = 18;
-    private static final int STEPS_TO_REPLY = 3;
+    private static final int ID_LENGTH_MAX = 127;
+    private static final int DIGITS_WITHOUT_OVERFLOW = 18;
+    private static final int STEPS_PER_REPLIED_ENTRY = 3;
 
     private StreamIds() {}
 
     /// Parses an id of the form `ms-seq`, or `ms` alone.
     ///
-    /// @param missing the sequence number to use if only `ms` is given
+    /// @param defaultSeq the sequence number to use if only `ms` is given
     /// @throws CommandException `INVALID_STREAM_ID`
-    static StreamId parse(Slice text, long missing) {
-        var id = parseOrNull(text, 0, missing);
+    static StreamId parse(Slice text, long defaultSeq) {
+        var id = parseOrNull(text, 0, defaultSeq);
         if (id == null) {
             throw CommandException.INVALID_STREAM_ID;
         }
@@ -29,25 +29,27 @@ final class StreamIds {
     }
 
     /// Like [#parse(Slice, long)], but starts at index `from` and returns null if the text is not an id.
-    static @Nullable StreamId parseOrNull(Slice text, int from, long missing) {
+    static @Nullable StreamId parseOrNull(Slice text, int from, long defaultSeq) {
         int length = text.length();
-        if (length > LENGTH_MAX) {
+        if (length > ID_LENGTH_MAX) {
             return null;
         }
         int dash = from;
         while (dash < length && text.at(dash) != '-') {
             dash++;
         }
-        if (!isNumber(text, from, dash) || (dash < length && !isNumber(text, dash + 1, length))) {
+        if (!isUnsignedLong(text, from, dash) || (dash < length && !isUnsignedLong(text, dash + 1, length))) {
             return null;
         }
-        return new StreamId(number(text, from, dash), dash < length ? number(text, dash + 1, length) : missing);
+        return new StreamId(
+                parseUnsignedLong(text, from, dash),
+                dash < length ? parseUnsignedLong(text, dash + 1, length) : defaultSeq);
     }
 
     /// The start of an interval: an id, `-` or `+`; exclusive if it begins with `(`.
-    static StreamId from(Slice text) {
-        if (!isExcluded(text)) {
-            return bound(text, 0);
+    static StreamId parseRangeStart(Slice text) {
+        if (!isExclusive(text)) {
+            return parseInclusiveBound(text, 0);
         }
         var id = parseOrNull(text, 1, 0);
         if (id == null) {
@@ -59,10 +61,10 @@ final class StreamIds {
         return id.next();
     }
 
-    /// The end of an interval, in the same format as for [#from(Slice)].
-    static StreamId to(Slice text) {
-        if (!isExcluded(text)) {
-            return bound(text, -1);
+    /// The end of an interval, in the same format as for [#parseRangeStart(Slice)].
+    static StreamId parseRangeEnd(Slice text) {
+        if (!isExclusive(text)) {
+            return parseInclusiveBound(text, -1);
         }
         var id = parseOrNull(text, 1, -1);
         if (id == null) {
@@ -74,20 +76,20 @@ final class StreamIds {
         return id.previous();
     }
 
-    private static boolean isExcluded(Slice text) {
+    private static boolean isExclusive(Slice text) {
         return text.length() > 1 && text.at(0) == '(';
     }
 
-    private static StreamId bound(Slice text, long missing) {
+    private static StreamId parseInclusiveBound(Slice text, long defaultSeq) {
         if (text.is("-")) {
             return StreamId.MIN;
         }
-        return text.is("+") ? StreamId.MAX : parse(text, missing);
+        return text.is("+") ? StreamId.MAX : parse(text, defaultSeq);
     }
 
     /// As in Redis: an unsigned number of 64 bits, which may begin with blanks, a plus and zeros (util.c, string2ull).
-    static boolean isNumber(Slice text, int start, int to) {
-        int from = firstDigit(text, start, to);
+    static boolean isUnsignedLong(Slice text, int start, int to) {
+        int from = firstDigitIndex(text, start, to);
         if (from == to) {
             return false;
         }
@@ -97,7 +99,7 @@ final class StreamIds {
             if (digit < 0 || digit > 9) {
                 return false;
             }
-            if (i - from >= DIGITS_SAFE
+            if (i - from >= DIGITS_WITHOUT_OVERFLOW
                     && (Long.compareUnsigned(value, Long.divideUnsigned(-1, 10)) > 0
                             || Long.compareUnsigned(value * 10 + digit, value * 10) < 0)) {
                 return false;
@@ -107,7 +109,7 @@ final class StreamIds {
         return true;
     }
 
-    private static int firstDigit(Slice text, int from, int to) {
+    private static int firstDigitIndex(Slice text, int from, int to) {
         int at = from;
         while (at < to && (text.at(at) == ' ' || (text.at(at) >= '\t' && text.at(at) <= '\r'))) {
             at++;
@@ -115,23 +117,23 @@ final class StreamIds {
         return at < to && text.at(at) == '+' ? at + 1 : at;
     }
 
-    static long number(Slice text, int from, int to) {
+    static long parseUnsignedLong(Slice text, int from, int to) {
         long value = 0;
-        for (int i = firstDigit(text, from, to); i < to; i++) {
+        for (int i = firstDigitIndex(text, from, to); i < to; i++) {
             value = value * 10 + (text.at(i) - '0');
         }
         return value;
     }
 
     /// Replies with the current entry: its id and an array of fields and values.
-    static void reply(RespWriter reply, StreamEntries entry) {
+    static void replyEntry(RespWriter reply, StreamEntries entry) {
         reply.array(2);
-        replyParts(reply, entry);
+        replyIdAndFields(reply, entry);
     }
 
-    /// Like [#reply(RespWriter, StreamEntries)], but without the header of the outer array, which the caller has
-    /// written.
-    static void replyParts(RespWriter reply, StreamEntries entry) {
+    /// Like [#replyEntry(RespWriter, StreamEntries)], but without the header of the outer array, which the caller
+    /// has written.
+    static void replyIdAndFields(RespWriter reply, StreamEntries entry) {
         reply.bulk(entry.idText());
         reply.array(2 * entry.fieldCount());
         while (entry.nextField()) {
@@ -141,14 +143,14 @@ final class StreamIds {
     }
 
     /// Replies with an array of the next entries, at most `count` unless that is 0; returns how many there are.
-    static int replyEach(Call call, StreamEntries entries, long count) {
+    static int replyEntries(Call call, StreamEntries entries, long count) {
         var reply = call.reply();
         int mark = reply.size();
         int shown = 0;
         while ((count == 0 || shown < count) && entries.next()) {
-            reply(call.reply(), entries);
+            replyEntry(call.reply(), entries);
             shown++;
-            call.expectWork((long) STEPS_TO_REPLY * shown);
+            call.expectWork((long) STEPS_PER_REPLIED_ENTRY * shown);
         }
         reply.insertArrayHeader(mark, shown);
         return shown;

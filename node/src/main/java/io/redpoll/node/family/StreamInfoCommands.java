@@ -24,7 +24,7 @@ import io.redpoll.proto.resp.RespWriter;
 
 /// XINFO: information about streams, their groups and consumers.
 public final class StreamInfoCommands implements Family {
-    private static final long COUNT_USUAL = 10;
+    private static final long DEFAULT_COUNT = 10;
 
     @Override
     public Group group() {
@@ -43,9 +43,9 @@ public final class StreamInfoCommands implements Family {
 
     /// Replies with a map. With FULL, COUNT limits how many entries of each kind are returned; 0 for no limit.
     void xinfoStream(Call call) {
-        var stream = open(call);
+        var stream = openExistingStream(call);
         boolean isFull = call.count() > 3;
-        long count = COUNT_USUAL;
+        long count = DEFAULT_COUNT;
         if (isFull) {
             boolean hasCount = call.count() == 6;
             if (!call.at(3).is("FULL")
@@ -55,7 +55,7 @@ public final class StreamInfoCommands implements Family {
             }
             if (hasCount) {
                 count = call.longAt(5);
-                count = count < 0 ? COUNT_USUAL : count;
+                count = count < 0 ? DEFAULT_COUNT : count;
             }
         }
         var content = stream.content();
@@ -79,19 +79,19 @@ public final class StreamInfoCommands implements Family {
         }
         if (isFull) {
             reply.bulk("entries");
-            StreamIds.replyEach(call, stream.entries(StreamId.MIN, StreamId.MAX), count);
+            StreamIds.replyEntries(call, stream.entries(StreamId.MIN, StreamId.MAX), count);
             replyGroups(call, stream, content, count);
         } else {
             reply.bulk("groups");
             reply.integer(content.groupCount());
             reply.bulk("first-entry");
-            replyOne(reply, stream.entries(StreamId.MIN, StreamId.MAX));
+            replyNextEntryOrNil(reply, stream.entries(StreamId.MIN, StreamId.MAX));
             reply.bulk("last-entry");
-            replyOne(reply, stream.entriesBackward(StreamId.MAX, StreamId.MIN));
+            replyNextEntryOrNil(reply, stream.entriesBackward(StreamId.MAX, StreamId.MIN));
         }
     }
 
-    private static Streams open(Call call) {
+    private static Streams openExistingStream(Call call) {
         var stream = call.streams();
         if (!stream.open(call.at(2))) {
             throw CommandException.NO_SUCH_KEY;
@@ -119,9 +119,9 @@ public final class StreamInfoCommands implements Family {
         reply.integer(producers.duplicateCount());
     }
 
-    private static void replyOne(RespWriter reply, StreamEntries entries) {
+    private static void replyNextEntryOrNil(RespWriter reply, StreamEntries entries) {
         if (entries.next()) {
-            StreamIds.reply(reply, entries);
+            StreamIds.replyEntry(reply, entries);
         } else {
             reply.nil();
         }
@@ -142,7 +142,7 @@ public final class StreamInfoCommands implements Family {
             reply.bulk("name");
             reply.bulk(group.name());
             replyId(reply, "last-delivered-id", stream, group.lastDeliveredId());
-            replyRead(reply, content, group);
+            replyEntriesReadAndLag(reply, content, group);
             reply.bulk("pel-count");
             reply.integer(group.pendingCount());
             reply.bulk("pending");
@@ -185,7 +185,7 @@ public final class StreamInfoCommands implements Family {
         reply.insertArrayHeader(mark, shown);
     }
 
-    private static void replyRead(RespWriter reply, StreamContent content, StreamGroup group) {
+    private static void replyEntriesReadAndLag(RespWriter reply, StreamContent content, StreamGroup group) {
         reply.bulk("entries-read");
         replyUnlessUnknown(reply, group.entriesRead());
         reply.bulk("lag");
@@ -207,7 +207,7 @@ public final class StreamInfoCommands implements Family {
 
     /// Replies with an array of maps.
     void xinfoGroups(Call call) {
-        var stream = open(call);
+        var stream = openExistingStream(call);
         var content = stream.content();
         call.expectWork(content.groupCount());
         var reply = call.reply();
@@ -222,7 +222,7 @@ public final class StreamInfoCommands implements Family {
             reply.bulk("pending");
             reply.integer(group.pendingCount());
             replyId(reply, "last-delivered-id", stream, group.lastDeliveredId());
-            replyRead(reply, content, group);
+            replyEntriesReadAndLag(reply, content, group);
         }
     }
 
@@ -235,7 +235,7 @@ public final class StreamInfoCommands implements Family {
     /// Replies with an array of maps; times are milliseconds, `inactive` is −1 for a consumer that never received an
     /// entry.
     void xinfoConsumers(Call call) {
-        var group = open(call).content().findGroup(call.at(3));
+        var group = openExistingStream(call).content().findGroup(call.at(3));
         if (group == null) {
             throw CommandException.noGroup(call.at(2).toString(), call.at(3).toString());
         }

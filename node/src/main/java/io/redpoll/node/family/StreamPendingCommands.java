@@ -21,7 +21,7 @@ import java.util.ArrayList;
 /// Pending entries, which consumers have received and not acknowledged: commands that show them, and give them to other
 /// consumers.
 public final class StreamPendingCommands implements Family {
-    private static final long NONE = -1;
+    private static final long NO_RETRY_COUNT = -1;
 
     @Override
     public Group group() {
@@ -53,8 +53,8 @@ public final class StreamPendingCommands implements Family {
             at = 5;
         }
         long count = isRange ? Math.max(0, call.longAt(at + 2)) : 0;
-        var from = isRange ? StreamIds.from(call.at(at)) : StreamId.MIN;
-        var to = isRange ? StreamIds.to(call.at(at + 1)) : StreamId.MAX;
+        var from = isRange ? StreamIds.parseRangeStart(call.at(at)) : StreamId.MIN;
+        var to = isRange ? StreamIds.parseRangeEnd(call.at(at + 1)) : StreamId.MAX;
         var stream = call.streams();
         var group = stream.open(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
         if (group == null) {
@@ -89,7 +89,7 @@ public final class StreamPendingCommands implements Family {
             call.reply().insertArrayHeader(mark, shown);
         } else {
             call.expectWork(group.consumerCount());
-            summary(call.reply(), stream, group);
+            replyPendingSummary(call.reply(), stream, group);
         }
     }
 
@@ -97,7 +97,7 @@ public final class StreamPendingCommands implements Family {
         return CommandException.noKeyOrGroup(call.at(1).toString(), call.at(2).toString());
     }
 
-    private static void summary(RespWriter reply, Streams stream, StreamGroup group) {
+    private static void replyPendingSummary(RespWriter reply, Streams stream, StreamGroup group) {
         reply.array(4);
         reply.integer(group.pendingCount());
         if (group.pendingCount() == 0) {
@@ -144,9 +144,9 @@ public final class StreamPendingCommands implements Family {
         }
         var asked = new Claim(call, stream.nowMs());
         call.expectWork(asked.ids.length * stream.replySteps());
-        StreamDelivery.requireConsumer(call, group, call.at(3));
+        StreamDelivery.requireMemoryForConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
-        delivery.reserve(asked.ids.length + 2L); // also for the consumer and its record
+        delivery.reserveForClaims(asked.ids.length + 2L); // also for the consumer and its record
         boolean isLastSet = asked.lastId.isAfter(group.lastDeliveredId());
         if (isLastSet) {
             stream.groups().setReadPosition(group, asked.lastId, group.entriesRead());
@@ -155,96 +155,101 @@ public final class StreamPendingCommands implements Family {
             restorePending(call, group, delivery, asked);
             return;
         }
-        delivery.createConsumer();
+        delivery.ensureConsumerExists();
         int recorded = call.recordedCommandCount();
         int mark = call.reply().size();
         int shown = 0;
         for (int i = 0; i < asked.ids.length; i++) {
             var id = asked.ids[i];
             if (!(i == 0 ? stream.hasEntry(id) : stream.hasEntryAfterLookup(id))) {
-                forgetIfPending(stream, group, delivery, id);
-            } else if (claim(call, stream, group, delivery, asked, id)) {
+                removeIfPending(stream, group, delivery, id);
+            } else if (tryClaimEntry(call, stream, group, delivery, asked, id)) {
                 shown++;
             }
         }
         call.reply().insertArrayHeader(mark, shown);
         if (isLastSet && call.recordedCommandCount() == recorded) {
-            delivery.journalLast();
+            delivery.journalLastDeliveredId();
         }
-        delivery.end();
+        delivery.markStreamChanged();
     }
 
     /// Makes the entries pending, whether the stream has them or not. The call is journalled as it is, and nobody
     /// reads its reply.
-    private static void restorePending(Call call, StreamGroup group, StreamDelivery delivery, Claim asked) {
-        var consumer = delivery.consumer();
-        consumer.setActiveMs(asked.nowMs);
-        for (var id : asked.ids) {
+    private static void restorePending(Call call, StreamGroup group, StreamDelivery delivery, Claim options) {
+        var consumer = delivery.findOrCreateConsumer();
+        consumer.setActiveMs(options.nowMs);
+        for (var id : options.ids) {
             call.streams()
                     .groups()
-                    .recordDelivery(group, consumer, id.ms(), id.seq(), asked.deliveredMs, asked.retryCount);
+                    .recordDelivery(group, consumer, id.ms(), id.seq(), options.deliveredMs, options.retryCount);
         }
         call.reply().array(0);
-        delivery.end();
+        delivery.markStreamChanged();
     }
 
-    private static void forgetIfPending(Streams stream, StreamGroup group, StreamDelivery delivery, StreamId id) {
+    private static void removeIfPending(Streams stream, StreamGroup group, StreamDelivery delivery, StreamId id) {
         var pending = stream.groups().findPending(group, id);
         if (pending != null) {
-            forget(stream, group, delivery, id, pending.deliveredMs(), pending.deliveryCount());
+            removeFromPending(stream, group, delivery, id, pending.deliveredMs(), pending.deliveryCount());
         }
     }
 
     /// Claims an existing entry for the consumer and adds it to the reply; returns false if the entry was not claimed.
-    private static boolean claim(
-            Call call, Streams stream, StreamGroup group, StreamDelivery delivery, Claim asked, StreamId id) {
+    private static boolean tryClaimEntry(
+            Call call, Streams stream, StreamGroup group, StreamDelivery delivery, Claim options, StreamId id) {
         var pending = stream.groups().findPending(group, id);
-        if (pending == null && !asked.force) {
+        if (pending == null && !options.force) {
             return false;
         }
         long count = 1;
         if (pending != null) {
             count = pending.deliveryCount();
-            if (asked.minIdleMs > 0 && asked.nowMs - pending.deliveredMs() < asked.minIdleMs) {
+            if (options.minIdleMs > 0 && options.nowMs - pending.deliveredMs() < options.minIdleMs) {
                 return false;
             }
         }
-        if (asked.retryCount != NONE) {
-            count = asked.retryCount;
-        } else if (!asked.justId) {
+        if (options.retryCount != NO_RETRY_COUNT) {
+            count = options.retryCount;
+        } else if (!options.justId) {
             count++;
         }
-        give(call, stream, group, delivery, id, asked.deliveredMs, count, asked.justId);
+        assignToConsumer(call, stream, group, delivery, id, options.deliveredMs, count, options.justId);
         return true;
     }
 
-    private static void give(
+    private static void assignToConsumer(
             Call call,
             Streams stream,
             StreamGroup group,
             StreamDelivery delivery,
             StreamId id,
             long deliveredMs,
-            long count,
+            long deliveryCount,
             boolean justId) {
-        var consumer = delivery.consumer();
+        var consumer = delivery.findOrCreateConsumer();
         consumer.setActiveMs(stream.nowMs());
-        stream.groups().recordDelivery(group, consumer, id.ms(), id.seq(), deliveredMs, count);
+        stream.groups().recordDelivery(group, consumer, id.ms(), id.seq(), deliveredMs, deliveryCount);
         if (justId) {
             call.reply().bulk(stream.idText(id));
         } else {
             var entry = stream.entries(id, id);
             entry.next();
-            StreamIds.reply(call.reply(), entry);
+            StreamIds.replyEntry(call.reply(), entry);
         }
-        delivery.journalClaim(id, deliveredMs, count);
+        delivery.journalClaim(id, deliveredMs, deliveryCount);
     }
 
     /// Removes a deleted entry from the pending ones. An XCLAIM of it in the journal has the same effect.
-    private static void forget(
-            Streams stream, StreamGroup group, StreamDelivery delivery, StreamId id, long deliveredMs, long count) {
+    private static void removeFromPending(
+            Streams stream,
+            StreamGroup group,
+            StreamDelivery delivery,
+            StreamId id,
+            long deliveredMs,
+            long deliveryCount) {
         stream.groups().acknowledge(group, id.ms(), id.seq());
-        delivery.journalClaim(id, deliveredMs, count);
+        delivery.journalClaim(id, deliveredMs, deliveryCount);
     }
 
     /// The arguments of XCLAIM after the consumer.
@@ -253,7 +258,7 @@ public final class StreamPendingCommands implements Family {
         private final long minIdleMs;
         private final StreamId[] ids;
         private long deliveredMs;
-        private long retryCount = NONE;
+        private long retryCount = NO_RETRY_COUNT;
         private boolean force;
 
         /// Whether a node has written FORCE twice: the entry becomes pending even if the stream does not have it.
@@ -265,27 +270,27 @@ public final class StreamPendingCommands implements Family {
         Claim(Call call, long nowMs) {
             this.nowMs = nowMs;
             boolean isReplayed = call.nowMs() != nowMs;
-            this.minIdleMs = minIdle(call, "XCLAIM");
+            this.minIdleMs = parseMinIdleMs(call, "XCLAIM");
             int end = 5;
             while (end < call.count() && StreamIds.parseOrNull(call.at(end), 0, 0) != null) {
                 end++;
             }
-            this.ids = StreamCommands.idsFrom(call, 5, end);
+            this.ids = StreamCommands.parseIds(call, 5, end);
             this.deliveredMs = nowMs;
             var options = call.optionsFrom(end);
             while (options.next()) {
                 var word = options.current();
                 if (options.is("FORCE")) {
-                    isFromSnapshot = force && retryCount != NONE && call.isFromJournal();
+                    isFromSnapshot = force && retryCount != NO_RETRY_COUNT && call.isFromJournal();
                     force = true;
                 } else if (options.is("JUSTID")) {
                     justId = true;
                 } else if (options.is("IDLE") && options.hasMore(1)) {
-                    deliveredMs = nowMs - number(options.value(), "IDLE option");
+                    deliveredMs = nowMs - parseOptionValue(options.value(), "IDLE option");
                 } else if (options.is("TIME") && options.hasMore(1)) {
-                    deliveredMs = number(options.value(), "TIME option");
+                    deliveredMs = parseOptionValue(options.value(), "TIME option");
                 } else if (options.is("RETRYCOUNT") && options.hasMore(1)) {
-                    retryCount = Math.max(NONE, number(options.value(), "RETRYCOUNT option"));
+                    retryCount = Math.max(NO_RETRY_COUNT, parseOptionValue(options.value(), "RETRYCOUNT option"));
                 } else if (options.is("LASTID") && options.hasMore(1)) {
                     lastId = StreamIds.parse(options.value(), 0);
                 } else {
@@ -299,7 +304,7 @@ public final class StreamPendingCommands implements Family {
             }
         }
 
-        private static long number(Slice text, String description) {
+        private static long parseOptionValue(Slice text, String description) {
             if (!text.isLong()) {
                 throw CommandException.invalidClaimArgument(description, "XCLAIM");
             }
@@ -307,7 +312,7 @@ public final class StreamPendingCommands implements Family {
         }
     }
 
-    private static long minIdle(Call call, String command) {
+    private static long parseMinIdleMs(Call call, String command) {
         if (!call.at(4).isLong()) {
             throw CommandException.invalidClaimArgument("min-idle-time", command);
         }
@@ -323,13 +328,13 @@ public final class StreamPendingCommands implements Family {
             .by(this::xautoclaim);
 
     /// XAUTOCLAIM checks at most this many times COUNT pending entries (t_stream.c, xautoclaimCommand).
-    private static final int ATTEMPTS = 10;
+    private static final int ATTEMPTS_PER_ENTRY = 10;
 
     /// Replies with three things: the id to continue from (0-0 at the end); the claimed entries (with JUSTID, only
     /// their ids); and the ids of deleted entries that are no longer pending. Journalled as XCLAIM.
     void xautoclaim(Call call) {
-        long minIdleMs = minIdle(call, "XAUTOCLAIM");
-        var from = StreamIds.from(call.at(5));
+        long minIdleMs = parseMinIdleMs(call, "XAUTOCLAIM");
+        var from = StreamIds.parseRangeStart(call.at(5));
         long wanted = 100;
         boolean justId = false;
         var options = call.optionsFrom(6);
@@ -353,11 +358,11 @@ public final class StreamPendingCommands implements Family {
             throw noKeyOrGroup(call);
         }
         call.expectWork(
-                (StreamDelivery.STEPS_TO_DELIVER + stream.replySteps()) * Math.min(count, group.pendingCount()));
-        StreamDelivery.requireConsumer(call, group, call.at(3));
+                (StreamDelivery.STEPS_PER_DELIVERY + stream.replySteps()) * Math.min(count, group.pendingCount()));
+        StreamDelivery.requireMemoryForConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
-        delivery.reserve(Math.min(count, group.pendingCount()));
-        delivery.createConsumer();
+        delivery.reserveForClaims(Math.min(count, group.pendingCount()));
+        delivery.ensureConsumerExists();
         var deleted = new ArrayList<StreamId>();
         long nowMs = stream.nowMs();
         var reply = call.reply();
@@ -366,7 +371,7 @@ public final class StreamPendingCommands implements Family {
         int shown = 0;
         var next = from;
         boolean isAtEnd = false;
-        for (int attempts = count * ATTEMPTS; !isAtEnd; attempts--) {
+        for (int attempts = count * ATTEMPTS_PER_ENTRY; !isAtEnd; attempts--) {
             var pending = stream.groups().pendingFrom(group, next);
             if (!pending.next()) {
                 isAtEnd = true;
@@ -378,11 +383,12 @@ public final class StreamPendingCommands implements Family {
             }
             var id = next;
             if (!stream.hasEntry(id)) {
-                forget(stream, group, delivery, id, pending.deliveredMs(), pending.deliveryCount());
+                removeFromPending(stream, group, delivery, id, pending.deliveredMs(), pending.deliveryCount());
                 deleted.add(id);
                 count--;
             } else if (nowMs - pending.deliveredMs() >= minIdleMs) {
-                give(call, stream, group, delivery, id, nowMs, pending.deliveryCount() + (justId ? 0 : 1), justId);
+                assignToConsumer(
+                        call, stream, group, delivery, id, nowMs, pending.deliveryCount() + (justId ? 0 : 1), justId);
                 shown++;
                 count--;
             }
@@ -393,6 +399,6 @@ public final class StreamPendingCommands implements Family {
         reply.array(deleted.size());
         deleted.forEach(id -> reply.bulk(stream.idText(id)));
         reply.insertBulk(mark, stream.idText(isAtEnd ? StreamId.MIN : next));
-        delivery.end();
+        delivery.markStreamChanged();
     }
 }

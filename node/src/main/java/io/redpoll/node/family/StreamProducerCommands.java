@@ -22,9 +22,9 @@ import java.util.Objects;
 /// Idempotent producers of streams, as in Redis 8.6: an entry that a producer sends twice is added once. XADD with
 /// IDMP or IDMPAUTO, in [StreamCommands], notes the id that the producer gives to the entry.
 public final class StreamProducerCommands implements Family {
-    private static final int SECONDS_MAX = 86_400;
-    private static final int IDS_MAX = 10_000;
-    private static final int HASHED_AT_ONCE = 64 * 1024;
+    private static final int IDMP_DURATION_SECONDS_MAX = 86_400;
+    private static final int IDMP_IDS_MAX = 10_000;
+    private static final int HASH_CHUNK_BYTES = 64 * 1024;
 
     @Override
     public Group group() {
@@ -47,9 +47,9 @@ public final class StreamProducerCommands implements Family {
         var options = call.optionsFrom(2);
         while (options.next()) {
             if (options.is("IDMP-DURATION") && options.hasMore(1)) {
-                seconds = limit(options, "IDMP-DURATION", seconds, SECONDS_MAX, "seconds");
+                seconds = parseLimit(options, "IDMP-DURATION", seconds, IDMP_DURATION_SECONDS_MAX, "seconds");
             } else if (options.is("IDMP-MAXSIZE") && options.hasMore(1)) {
-                idsMax = limit(options, "IDMP-MAXSIZE", idsMax, IDS_MAX, "entries");
+                idsMax = parseLimit(options, "IDMP-MAXSIZE", idsMax, IDMP_IDS_MAX, "entries");
             } else {
                 throw SYNTAX;
             }
@@ -71,8 +71,8 @@ public final class StreamProducerCommands implements Family {
         call.reply().ok();
     }
 
-    private static int limit(Options options, String name, int before, int max, String unit) {
-        if (before != 0) {
+    private static int parseLimit(Options options, String name, int previousValue, int max, String unit) {
+        if (previousValue != 0) {
             throw CommandException.error(name + " specified multiple times");
         }
         long limit = options.nextLong();
@@ -115,13 +115,13 @@ public final class StreamProducerCommands implements Family {
                 return;
             }
         }
-        add(call, producer, id, entry);
+        recordIdempotentId(call, producer, id, entry);
         stream.finishChangesSilently();
         call.reply().ok();
     }
 
     /// Adds a producer's id to the claimed stream, and journals that.
-    static void add(Call call, Slice producer, Slice id, StreamId entry) {
+    static void recordIdempotentId(Call call, Slice producer, Slice id, StreamId entry) {
         var stream = call.streams();
         boolean needsLimits = takesConfiguredLimits(stream);
         stream.producerIds().add(producer, id, entry);
@@ -158,14 +158,14 @@ public final class StreamProducerCommands implements Family {
     ///
     /// Each pair is hashed separately, and the hashes are summed. The hash is cryptographic, because an entry whose
     /// id collided with another's would be dropped as a duplicate.
-    static Slice idOf(Call call, int from, int pairs) {
+    static Slice contentHashId(Call call, int firstFieldIndex, int pairCount) {
         long high = 0;
         long low = 0;
         try {
             var digest = MessageDigest.getInstance("SHA-256");
-            for (int i = 0; i < pairs; i++) {
-                hash(call.at(from + 2 * i), digest);
-                hash(call.at(from + 2 * i + 1), digest);
+            for (int i = 0; i < pairCount; i++) {
+                updateDigest(call.at(firstFieldIndex + 2 * i), digest);
+                updateDigest(call.at(firstFieldIndex + 2 * i + 1), digest);
                 var sum = ByteBuffer.wrap(digest.digest());
                 high += sum.getLong();
                 low += sum.getLong();
@@ -177,11 +177,11 @@ public final class StreamProducerCommands implements Family {
                 ByteBuffer.allocate(2 * Long.BYTES).putLong(high).putLong(low).array());
     }
 
-    private static void hash(Slice word, MessageDigest into) {
+    private static void updateDigest(Slice word, MessageDigest into) {
         into.update(ByteBuffer.allocate(Integer.BYTES).putInt(word.length()).flip());
         var part = new Slice();
-        for (int at = 0; at < word.length(); at += HASHED_AT_ONCE) {
-            into.update(part.point(word.address() + at, Math.min(HASHED_AT_ONCE, word.length() - at))
+        for (int at = 0; at < word.length(); at += HASH_CHUNK_BYTES) {
+            into.update(part.point(word.address() + at, Math.min(HASH_CHUNK_BYTES, word.length() - at))
                     .toBytes());
         }
     }

@@ -27,10 +27,10 @@ public final class StreamReadCommands implements Family {
     private static final long NO_CLAIM = -1;
 
     /// With this many new entries, the command takes too long for an event loop, so there is no need to count more.
-    private static final int ENTRIES_COUNTED = 1_001;
+    private static final int COUNTED_ENTRIES_MAX = 1_001;
 
     /// How many pending entries can be searched for idle ones in one step.
-    private static final int PENDING_IN_A_STEP = 5;
+    private static final int PENDING_ENTRIES_PER_STEP = 5;
 
     @Override
     public Group group() {
@@ -41,7 +41,7 @@ public final class StreamReadCommands implements Family {
             .does("Returns the entries of streams after given ids, or waits for new ones.")
             .since("5.0.0", "O(N) where N is the number of entries returned")
             .keysInFirstHalfAfter("STREAMS", 1)
-            .keysFoundBy(StreamReadCommands::keysOf)
+            .keysFoundBy(StreamReadCommands::findStreamKeys)
             .by(this::xread);
 
     /// Replies with an array of pairs, in RESP3 with a map: the key of each stream that has new entries, and an
@@ -59,7 +59,7 @@ public final class StreamReadCommands implements Family {
             .since("5.0.0", "O(N) where N is the number of entries returned")
             .keyAccess(KeyAccess.READS)
             .keysInFirstHalfAfter("STREAMS", 4)
-            .keysFoundBy(StreamReadCommands::keysOf)
+            .keysFoundBy(StreamReadCommands::findStreamKeys)
             .by(this::xreadgroup);
 
     /// Like XREAD. The id `>` asks for entries that the group has not received. Any other id asks for the
@@ -71,7 +71,7 @@ public final class StreamReadCommands implements Family {
 
     /// Finds the keys after the word STREAMS. Parses the options as [Reading#readOptions] does, because a group, a
     /// consumer or a key may also be named STREAMS.
-    private static boolean keysOf(Arguments call, KeyPositions into) {
+    private static boolean findStreamKeys(Arguments call, KeyPositions into) {
         int at = 1;
         while (at < call.count() && !call.at(at).is("STREAMS")) {
             at += call.at(at).is("GROUP") ? 3 : call.at(at).is("NOACK") ? 1 : 2;
@@ -87,83 +87,83 @@ public final class StreamReadCommands implements Family {
     }
 
     private static void readOrWait(Call call, Reading reading) {
-        if (reading.isGroup) {
-            reading.expect(call, null);
-            reading.reserve(call);
+        if (reading.isXreadgroup) {
+            reading.expectGroupReadWork(call, null);
+            reading.reserveMemory(call);
         }
         var reply = call.reply();
         int mark = reply.size();
         int found = 0;
-        for (int i = 0; i < reading.streams; i++) {
-            if (reading.reply(call, i)) {
+        for (int i = 0; i < reading.streamCount; i++) {
+            if (reading.tryReplyForStream(call, i)) {
                 found++;
             }
         }
         if (found > 0) {
-            end(call, mark, found);
+            insertReplyHeader(call, mark, found);
         } else if (reading.timeoutMs != NO_BLOCK && call.mayAwaitKeys()) {
             call.markRecordComplete(); // it may have created consumers, and the wait can be refused
             call.control()
                     .blockOnKeys(
                             call,
                             new AwaitedKeys(
-                                    reading.firstKey,
-                                    reading.firstKey + reading.streams - 1,
+                                    reading.firstKeyIndex,
+                                    reading.firstKeyIndex + reading.streamCount - 1,
                                     Type.STREAM,
                                     reading.timeoutMs,
-                                    reading.isGroup,
-                                    reading.isClaim() ? reading::nextIdleMs : null,
-                                    reading::retry));
+                                    reading.isXreadgroup,
+                                    reading.hasClaimOption() ? reading::untilNextClaimableMs : null,
+                                    reading::retryOnKey));
         } else {
             reply.nilArray();
         }
     }
 
     /// Writes the header of the reply, for this many streams.
-    private static void end(Call call, int mark, int found) {
+    private static void insertReplyHeader(Call call, int replyStart, int streamCount) {
         if (call.reply().protocol() >= 3) {
-            call.reply().insertMapHeader(mark, found);
+            call.reply().insertMapHeader(replyStart, streamCount);
         } else {
-            call.reply().insertArrayHeader(mark, found);
+            call.reply().insertArrayHeader(replyStart, streamCount);
         }
     }
 
     /// The arguments of a call.
     private static final class Reading {
-        private final boolean isGroup;
-        private int firstKey;
-        private int streams;
-        private long count;
+        private final boolean isXreadgroup;
+        private int firstKeyIndex;
+        private int streamCount;
+        private long entriesPerStreamMax;
         private long timeoutMs = NO_BLOCK;
-        private int groupAt;
+        private int groupNameIndex;
         private boolean noAck;
         private long minIdleMs = NO_CLAIM;
 
-        private final long beganNs = System.nanoTime();
+        private final long startedAtNs = System.nanoTime();
 
         /// For each stream, the time at which the next pending entry can be claimed, in milliseconds since the call
         /// began.
-        private final long[] nextIdleMs;
+        private final long[] nextClaimableAtMs;
 
         /// For each stream, the id after which entries are wanted; null for entries that the group has not received.
-        private final @Nullable StreamId[] after;
+        private final @Nullable StreamId[] afterIds;
 
-        Reading(Call call, boolean isGroup) {
-            this.isGroup = isGroup;
+        Reading(Call call, boolean isXreadgroup) {
+            this.isXreadgroup = isXreadgroup;
             readOptions(call);
-            if (streams == 0) {
+            if (streamCount == 0) {
                 throw SYNTAX;
             }
-            if (isGroup && groupAt == 0) {
+            if (isXreadgroup && groupNameIndex == 0) {
                 throw CommandException.MISSING_GROUP;
             }
-            after = new StreamId[streams];
-            nextIdleMs = new long[streams];
-            Arrays.fill(nextIdleMs, Long.MAX_VALUE);
+            afterIds = new StreamId[streamCount];
+            nextClaimableAtMs = new long[streamCount];
+            Arrays.fill(nextClaimableAtMs, Long.MAX_VALUE);
             long steps = 0;
-            for (int i = 0; i < streams; i++) {
-                after[i] = after(call, i);
-                steps += lookupSteps(call, after[i]);
+            for (int i = 0; i < streamCount; i++) {
+                afterIds[i] = resolveAfterId(call, i);
+                steps += lookupSteps(call, afterIds[i]);
                 call.expectWork(steps);
             }
         }
@@ -177,70 +177,70 @@ public final class StreamReadCommands implements Family {
                     || stream.content().length() == 0) {
                 return 0;
             }
-            var group = id == null ? stream.content().findGroup(call.at(groupAt)) : null;
+            var group = id == null ? stream.content().findGroup(call.at(groupNameIndex)) : null;
             var from = group == null ? id : group.lastDeliveredId();
             return from != null && from.isBefore(stream.content().lastId()) ? stream.lookupSteps() : 0;
         }
 
         /// Only new entries become pending. A consumer can still read and acknowledge its earlier ones.
         private void requireRoomForPending(Call call) {
-            for (int i = 0; i < streams && !noAck; i++) {
-                if (after[i] == null) {
+            for (int i = 0; i < streamCount && !noAck; i++) {
+                if (afterIds[i] == null) {
                     call.memory().requireRoomForData();
                     return;
                 }
             }
         }
 
-        void reserve(Call call) {
+        void reserveMemory(Call call) {
             requireRoomForPending(call);
-            long bytes = (long) streams * call.at(groupAt).length();
-            bytes += (long) streams * call.at(groupAt + 1).length();
-            for (int i = 0; i < streams; i++) {
-                bytes += call.at(firstKey + i).length();
+            long bytes = (long) streamCount * call.at(groupNameIndex).length();
+            bytes += (long) streamCount * call.at(groupNameIndex + 1).length();
+            for (int i = 0; i < streamCount; i++) {
+                bytes += call.at(firstKeyIndex + i).length();
             }
-            StreamDelivery.reserveReads(call, streams, bytes);
+            StreamDelivery.reserveForReads(call, streamCount, bytes);
         }
 
         private void readOptions(Call call) {
             var options = call.optionsFrom(1);
-            while (streams == 0 && options.next()) {
+            while (streamCount == 0 && options.next()) {
                 if (options.is("BLOCK") && options.hasMore(1)) {
                     options.value();
                     timeoutMs = call.timeoutMsAt(options.index());
                 } else if (options.is("COUNT") && options.hasMore(1)) {
-                    count = Math.max(0, options.nextLong());
+                    entriesPerStreamMax = Math.max(0, options.nextLong());
                 } else if (options.is("STREAMS") && options.hasMore(1)) {
-                    firstKey = options.index() + 1;
-                    int rest = call.count() - firstKey;
+                    firstKeyIndex = options.index() + 1;
+                    int rest = call.count() - firstKeyIndex;
                     if (rest % 2 != 0) {
-                        throw CommandException.unbalancedStreams(call.command().name, isGroup ? ">" : "$");
+                        throw CommandException.unbalancedStreams(call.command().name, isXreadgroup ? ">" : "$");
                     }
-                    streams = rest / 2;
+                    streamCount = rest / 2;
                 } else if (options.is("GROUP") && options.hasMore(2)) {
-                    if (!isGroup) {
+                    if (!isXreadgroup) {
                         throw CommandException.GROUP_WITHOUT_XREADGROUP;
                     }
-                    groupAt = options.index() + 1;
+                    groupNameIndex = options.index() + 1;
                     options.value();
                     options.value();
                 } else if (options.is("NOACK")) {
-                    if (!isGroup) {
+                    if (!isXreadgroup) {
                         throw CommandException.NOACK_WITHOUT_XREADGROUP;
                     }
                     noAck = true;
                 } else if (options.is("CLAIM") && options.hasMore(1)) {
-                    if (!isGroup) {
+                    if (!isXreadgroup) {
                         throw CommandException.CLAIM_WITHOUT_XREADGROUP;
                     }
-                    minIdleMs = minIdle(options.value());
+                    minIdleMs = parseMinIdleMs(options.value());
                 } else {
                     throw SYNTAX;
                 }
             }
         }
 
-        private static long minIdle(Slice text) {
+        private static long parseMinIdleMs(Slice text) {
             if (!text.isLong()) {
                 throw CommandException.MIN_IDLE_NOT_AN_INTEGER;
             }
@@ -250,96 +250,98 @@ public final class StreamReadCommands implements Family {
             return text.toLong();
         }
 
-        boolean isClaim() {
+        boolean hasClaimOption() {
             return minIdleMs != NO_CLAIM;
         }
 
         /// The milliseconds until a pending entry may have been idle long enough to be claimed.
-        long nextIdleMs() {
-            return Arrays.stream(nextIdleMs).min().orElseThrow() - sinceBeginMs();
+        long untilNextClaimableMs() {
+            return Arrays.stream(nextClaimableAtMs).min().orElseThrow() - elapsedMs();
         }
 
-        private long sinceBeginMs() {
-            return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
+        private long elapsedMs() {
+            return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedAtNs);
         }
 
-        private CommandException noGroup(Call call, Slice key) {
+        private CommandException noGroupError(Call call, Slice key) {
             return CommandException.noGroupInXreadgroup(
-                    key.toString(), call.at(groupAt).toString());
+                    key.toString(), call.at(groupNameIndex).toString());
         }
 
-        private @Nullable StreamId after(Call call, int stream) {
-            var key = call.at(firstKey + stream);
-            var id = call.at(firstKey + streams + stream);
-            var streamsAt = call.streams();
-            boolean exists = streamsAt.open(key);
-            if (isGroup) {
-                var group = exists ? streamsAt.content().findGroup(call.at(groupAt)) : null;
+        private @Nullable StreamId resolveAfterId(Call call, int streamIndex) {
+            var key = call.at(firstKeyIndex + streamIndex);
+            var id = call.at(firstKeyIndex + streamCount + streamIndex);
+            var openedStream = call.streams();
+            boolean exists = openedStream.open(key);
+            if (isXreadgroup) {
+                var group = exists ? openedStream.content().findGroup(call.at(groupNameIndex)) : null;
                 if (group == null) {
-                    throw noGroup(call, key);
+                    throw noGroupError(call, key);
                 }
-                StreamDelivery.requireConsumer(call, group, call.at(groupAt + 1));
+                StreamDelivery.requireMemoryForConsumer(call, group, call.at(groupNameIndex + 1));
             }
             if (id.is("$")) {
-                if (isGroup) {
+                if (isXreadgroup) {
                     throw CommandException.LAST_ID_IN_XREADGROUP;
                 }
-                return exists ? streamsAt.content().lastId() : StreamId.MIN;
+                return exists ? openedStream.content().lastId() : StreamId.MIN;
             }
             if (id.is(">")) {
-                if (!isGroup) {
+                if (!isXreadgroup) {
                     throw CommandException.NEW_ID_WITHOUT_XREADGROUP;
                 }
                 return null;
             }
-            if (id.is("+") && !isGroup) {
-                return exists && streamsAt.content().length() > 0
-                        ? streamsAt.lastEntryId().previous()
+            if (id.is("+") && !isXreadgroup) {
+                return exists && openedStream.content().length() > 0
+                        ? openedStream.lastEntryId().previous()
                         : StreamId.MIN;
             }
             var parsed = StreamIds.parse(id, 0);
-            return isGroup && parsed.equals(StreamId.MAX) ? null : parsed; // as in Redis, for which that id means `>`
+            return isXreadgroup && parsed.equals(StreamId.MAX)
+                    ? null
+                    : parsed; // as in Redis, for which that id means `>`
         }
 
         /// Reports the estimated work of XREADGROUP before any stream is changed, so that a slow call can still move to
         /// a worker thread.
         ///
-        /// @param only the one stream that will be read; null for all
-        void expect(Call call, @Nullable Slice only) {
-            long wanted = count == 0 ? Long.MAX_VALUE : count;
+        /// @param onlyKey the one stream that will be read; null for all
+        void expectGroupReadWork(Call call, @Nullable Slice onlyKey) {
+            long wanted = entriesPerStreamMax == 0 ? Long.MAX_VALUE : entriesPerStreamMax;
             long steps = 0;
-            for (int i = 0; i < streams; i++) {
-                var key = call.at(firstKey + i);
+            for (int i = 0; i < streamCount; i++) {
+                var key = call.at(firstKeyIndex + i);
                 var stream = call.streams();
-                if ((only != null && !key.sameAs(only)) || !stream.open(key)) {
+                if ((onlyKey != null && !key.sameAs(onlyKey)) || !stream.open(key)) {
                     continue;
                 }
-                steps += lookupSteps(call, after[i]);
+                steps += lookupSteps(call, afterIds[i]);
                 call.expectWork(steps);
-                long entrySteps = StreamDelivery.STEPS_TO_DELIVER + stream.replySteps();
-                if (wanted <= Call.STEPS_ON_LOOP_MAX / entrySteps / streams && !isClaim()) {
+                long entrySteps = StreamDelivery.STEPS_PER_DELIVERY + stream.replySteps();
+                if (wanted <= Call.STEPS_ON_LOOP_MAX / entrySteps / streamCount && !hasClaimOption()) {
                     continue;
                 }
-                var group = stream.content().findGroup(call.at(groupAt));
+                var group = stream.content().findGroup(call.at(groupNameIndex));
                 if (group == null) {
                     continue;
                 }
-                if (isClaim()) {
-                    call.expectWork(
-                            group.pendingCount() / PENDING_IN_A_STEP + group.pendingCount() * stream.lookupSteps());
+                if (hasClaimOption()) {
+                    call.expectWork(group.pendingCount() / PENDING_ENTRIES_PER_STEP
+                            + group.pendingCount() * stream.lookupSteps());
                 }
-                if (after[i] == null && isClaim() && IdleEntries.isAny(stream, group, minIdleMs)) {
-                    steps += group.pendingCount() / PENDING_IN_A_STEP
+                if (afterIds[i] == null && hasClaimOption() && IdleEntries.hasIdleEntry(stream, group, minIdleMs)) {
+                    steps += group.pendingCount() / PENDING_ENTRIES_PER_STEP
                             + entrySteps * Math.min(wanted, group.pendingCount());
                 }
-                if (after[i] == null && !group.lastDeliveredId().equals(StreamId.MAX)) {
+                if (afterIds[i] == null && !group.lastDeliveredId().equals(StreamId.MAX)) {
                     var fresh = stream.entries(group.lastDeliveredId().next(), StreamId.MAX);
-                    for (int seen = 0; seen < Math.min(wanted, ENTRIES_COUNTED) && fresh.next(); seen++) {
+                    for (int seen = 0; seen < Math.min(wanted, COUNTED_ENTRIES_MAX) && fresh.next(); seen++) {
                         steps += entrySteps;
                         call.expectWork(steps); // counting wide entries takes long, too
                     }
-                } else if (after[i] != null) {
-                    var consumer = group.findConsumer(call.at(groupAt + 1));
+                } else if (afterIds[i] != null) {
+                    var consumer = group.findConsumer(call.at(groupNameIndex + 1));
                     steps += consumer == null ? 0 : entrySteps * Math.min(wanted, consumer.pendingCount());
                 }
                 call.expectWork(steps);
@@ -347,54 +349,56 @@ public final class StreamReadCommands implements Family {
         }
 
         /// Tries again after a key was changed. The call may name that key several times, with different ids.
-        boolean retry(Call call, Slice key) {
-            if (isGroup) {
-                expect(call, key);
-                reserve(call);
+        boolean retryOnKey(Call call, Slice key) {
+            if (isXreadgroup) {
+                expectGroupReadWork(call, key);
+                reserveMemory(call);
             }
             int mark = call.reply().size();
             int found = 0;
             long steps = 0;
             var last = StreamId.MAX; // looked up once, if a search finds nothing
-            for (int i = 0; i < streams; i++) {
-                var id = after[i];
-                if (!call.at(firstKey + i).sameAs(key) || (!isGroup && id != null && !id.isBefore(last))) {
+            for (int i = 0; i < streamCount; i++) {
+                var id = afterIds[i];
+                if (!call.at(firstKeyIndex + i).sameAs(key) || (!isXreadgroup && id != null && !id.isBefore(last))) {
                     continue;
                 }
-                if (reply(call, i)) {
+                if (tryReplyForStream(call, i)) {
                     found++;
-                } else if (!isGroup && call.streams().open(key)) {
+                } else if (!isXreadgroup && call.streams().open(key)) {
                     last = call.streams().lastEntryId();
                 }
-                if (!isGroup) {
+                if (!isXreadgroup) {
                     steps += lookupSteps(call, id);
                     call.expectWork(steps);
                 }
             }
             if (found > 0) {
-                end(call, mark, found);
+                insertReplyHeader(call, mark, found);
             }
             return found > 0;
         }
 
         /// Replies with the key and the entries of a stream; returns false, without a reply, if there are none.
-        boolean reply(Call call, int stream) {
-            var key = call.at(firstKey + stream);
-            return isGroup ? replyToGroup(call, key, stream) : replyEntriesAfterId(call, key, stream);
+        boolean tryReplyForStream(Call call, int streamIndex) {
+            var key = call.at(firstKeyIndex + streamIndex);
+            return isXreadgroup
+                    ? replyGroupEntries(call, key, streamIndex)
+                    : replyEntriesAfterId(call, key, streamIndex);
         }
 
-        private boolean replyEntriesAfterId(Call call, Slice key, int stream) {
-            var from = after[stream];
-            var streamAt = call.streams();
-            if (from == null || from.equals(StreamId.MAX) || !streamAt.open(key)) {
+        private boolean replyEntriesAfterId(Call call, Slice key, int streamIndex) {
+            var from = afterIds[streamIndex];
+            var openedStream = call.streams();
+            if (from == null || from.equals(StreamId.MAX) || !openedStream.open(key)) {
                 return false;
             }
             from = from.next();
-            if (!streamAt.entries(from, StreamId.MAX).next()) {
+            if (!openedStream.entries(from, StreamId.MAX).next()) {
                 return false;
             }
             begin(call, key);
-            StreamIds.replyEach(call, streamAt.entries(from, StreamId.MAX), count);
+            StreamIds.replyEntries(call, openedStream.entries(from, StreamId.MAX), entriesPerStreamMax);
             return true;
         }
 
@@ -405,35 +409,36 @@ public final class StreamReadCommands implements Family {
             call.reply().bulk(key);
         }
 
-        private boolean replyToGroup(Call call, Slice key, int index) {
-            var from = after[index];
-            var streamAt = call.streams();
-            var group = streamAt.openForWrite(key) ? streamAt.content().findGroup(call.at(groupAt)) : null;
+        private boolean replyGroupEntries(Call call, Slice key, int index) {
+            var from = afterIds[index];
+            var openedStream = call.streams();
+            var group =
+                    openedStream.openForWrite(key) ? openedStream.content().findGroup(call.at(groupNameIndex)) : null;
             if (group == null) {
-                throw noGroup(call, key); // it was deleted while the client waited
+                throw noGroupError(call, key); // it was deleted while the client waited
             }
-            var delivery = new StreamDelivery(call, key, group, call.at(groupAt + 1));
-            if (from == null && isClaim()) {
-                var idle = new IdleEntries(streamAt, group, minIdleMs, count);
-                nextIdleMs[index] = sinceBeginMs() + Math.min(idle.nextMs(), Integer.MAX_VALUE);
-                if (!idle.isEmpty() || delivery.hasNew()) {
+            var delivery = new StreamDelivery(call, key, group, call.at(groupNameIndex + 1));
+            if (from == null && hasClaimOption()) {
+                var idle = new IdleEntries(openedStream, group, minIdleMs, entriesPerStreamMax);
+                nextClaimableAtMs[index] = elapsedMs() + Math.min(idle.untilNextIdleMs(), Integer.MAX_VALUE);
+                if (!idle.isEmpty() || delivery.hasNewEntries()) {
                     begin(call, key);
-                    delivery.replyClaimed(idle, count, noAck);
+                    delivery.claimIdleAndReply(idle, entriesPerStreamMax, noAck);
                     return true;
                 }
             }
-            if (from == null && !delivery.hasNew()) {
-                delivery.createConsumer();
-                if (delivery.madeConsumer()) {
-                    delivery.end();
+            if (from == null && !delivery.hasNewEntries()) {
+                delivery.ensureConsumerExists();
+                if (delivery.hasCreatedConsumer()) {
+                    delivery.markStreamChanged();
                 }
                 return false;
             }
             begin(call, key);
             if (from == null) {
-                delivery.replyNew(count, noAck);
+                delivery.replyNewEntries(entriesPerStreamMax, noAck);
             } else {
-                delivery.replyPending(from, count);
+                delivery.replyPendingEntries(from, entriesPerStreamMax);
             }
             return true;
         }

@@ -17,91 +17,91 @@ import org.jspecify.annotations.Nullable;
 final class StreamTrimOptions {
     /// The default LIMIT of an approximate trim is the number of entries in this many full chunks, but at most
     /// `LIMIT_MAX`. If the number of entries in a chunk is unlimited, the default is `LIMIT_UNBOUND` (t_stream.c).
-    private static final long CHUNKS_MAX = 100;
+    private static final long DEFAULT_LIMIT_CHUNKS = 100;
 
-    private static final long LIMIT_MAX = 1_000_000;
-    private static final long LIMIT_UNBOUND = 10_000;
+    private static final long DEFAULT_LIMIT_MAX = 1_000_000;
+    private static final long LIMIT_FOR_UNBOUNDED_CHUNKS = 10_000;
 
-    private static final int ENTRIES_COUNTED = 1_000;
+    private static final int COUNTED_ENTRIES_MAX = 1_000;
     private static final int ENTRIES_TRIMMED_PER_STEP = 10;
 
     /// The cost of looking up one entry in the consumer groups, in the steps of `Call.expect`, besides one step
     /// for each group.
-    private static final int STEPS_TO_FORGET = 5;
+    private static final int STEPS_PER_GROUP_LOOKUP = 5;
 
-    private boolean isTrimmed;
-    private boolean byId;
+    private boolean hasTrimStrategy;
+    private boolean trimsByMinId;
     private long maxLength;
     private StreamId minId = StreamId.MIN;
     private boolean isApproximate;
     private long limit;
-    private boolean isLimited;
-    private References references = References.KEEP;
-    private boolean makesNoStream;
-    private int producerAt;
-    private boolean makesId;
-    private int end;
+    private boolean hasLimit;
+    private References referencePolicy = References.KEEP;
+    private boolean hasNoMkStream;
+    private int producerIndex;
+    private boolean isIdmpAuto;
+    private int endIndex;
 
-    /// @param isAdd whether an id follows the options, as in XADD
-    static StreamTrimOptions read(Call call, boolean isAdd) {
-        var read = new StreamTrimOptions();
-        read.end = 2;
-        while (read.end < call.count() && read.take(call, isAdd)) {
-            read.end++;
+    /// @param isXadd whether an id follows the options, as in XADD
+    static StreamTrimOptions parse(Call call, boolean isXadd) {
+        var options = new StreamTrimOptions();
+        options.endIndex = 2;
+        while (options.endIndex < call.count() && options.parseNextOption(call, isXadd)) {
+            options.endIndex++;
         }
-        if (read.isLimited && read.limit != 0 && !read.isTrimmed) {
+        if (options.hasLimit && options.limit != 0 && !options.hasTrimStrategy) {
             throw CommandException.LIMIT_WITHOUT_TRIMMING;
         }
-        if (!isAdd && !read.isTrimmed) {
+        if (!isXadd && !options.hasTrimStrategy) {
             throw CommandException.MISSING_TRIM_STRATEGY;
         }
-        if (read.isLimited && !read.isApproximate) {
+        if (options.hasLimit && !options.isApproximate) {
             if (!call.cannotBeRefused()) {
                 throw CommandException.LIMIT_NOT_APPROXIMATE;
             }
-            read.limit = 0; // Redis makes the threshold exact for its replicas and files, but keeps the LIMIT
+            options.limit = 0; // Redis makes the threshold exact for its replicas and files, but keeps the LIMIT
         }
-        return read;
+        return options;
     }
 
     /// Reads the next option; returns false if it is XADD's id.
-    private boolean take(Call call, boolean isAdd) {
-        var word = call.at(end);
-        var given = referencesOf(word);
-        boolean hasMore = end + 1 < call.count();
-        if (isAdd && word.is("*")) {
+    private boolean parseNextOption(Call call, boolean isXadd) {
+        var word = call.at(endIndex);
+        var given = parseReferencePolicy(word);
+        boolean hasMore = endIndex + 1 < call.count();
+        if (isXadd && word.is("*")) {
             return false;
         }
         if (word.is("MAXLEN") && hasMore) {
-            takeThreshold(call);
-            maxLength = call.longAt(end);
+            advanceToThreshold(call);
+            maxLength = call.longAt(endIndex);
             if (maxLength < 0) {
                 throw CommandException.NEGATIVE_MAXLEN;
             }
         } else if (word.is("MINID") && hasMore) {
-            takeThreshold(call);
-            byId = true;
-            minId = StreamIds.parse(call.at(end), 0);
+            advanceToThreshold(call);
+            trimsByMinId = true;
+            minId = StreamIds.parse(call.at(endIndex), 0);
         } else if (word.is("LIMIT") && hasMore) {
-            limit = call.longAt(++end);
+            limit = call.longAt(++endIndex);
             if (limit < 0) {
                 throw CommandException.NEGATIVE_TRIM_LIMIT;
             }
-            isLimited = true;
-        } else if (isAdd && word.is("NOMKSTREAM")) {
-            makesNoStream = true;
+            hasLimit = true;
+        } else if (isXadd && word.is("NOMKSTREAM")) {
+            hasNoMkStream = true;
         } else if (given != null) {
-            references = given;
-        } else if (isAdd && end + 2 < call.count() && word.is("IDMP")) {
-            takeProducer(call, "IDMP");
-            end++;
-            if (call.at(end).isEmpty()) {
+            referencePolicy = given;
+        } else if (isXadd && endIndex + 2 < call.count() && word.is("IDMP")) {
+            parseProducer(call, "IDMP");
+            endIndex++;
+            if (call.at(endIndex).isEmpty()) {
                 throw CommandException.error("syntax error, IDMP requires a non-empty idempotent ID");
             }
-        } else if (isAdd && hasMore && word.is("IDMPAUTO")) {
-            takeProducer(call, "IDMPAUTO");
-            makesId = true;
-        } else if (isAdd) {
+        } else if (isXadd && hasMore && word.is("IDMPAUTO")) {
+            parseProducer(call, "IDMPAUTO");
+            isIdmpAuto = true;
+        } else if (isXadd) {
             return false;
         } else {
             throw SYNTAX;
@@ -109,33 +109,33 @@ final class StreamTrimOptions {
         return true;
     }
 
-    private void takeProducer(Call call, String option) {
+    private void parseProducer(Call call, String option) {
         if (hasProducer()) {
             throw CommandException.error("syntax error, IDMP/IDMPAUTO specified multiple times");
         }
-        producerAt = ++end;
-        if (call.at(end).isEmpty()) {
+        producerIndex = ++endIndex;
+        if (call.at(endIndex).isEmpty()) {
             throw CommandException.error("syntax error, " + option + " requires a non-empty producer ID");
         }
     }
 
-    private void takeThreshold(Call call) {
-        if (isTrimmed) {
+    private void advanceToThreshold(Call call) {
+        if (hasTrimStrategy) {
             throw CommandException.MAXLEN_AND_MINID;
         }
-        isTrimmed = true;
-        end++;
-        if (end + 1 < call.count()) {
-            if (call.at(end).is("~")) {
+        hasTrimStrategy = true;
+        endIndex++;
+        if (endIndex + 1 < call.count()) {
+            if (call.at(endIndex).is("~")) {
                 isApproximate = true;
-                end++;
-            } else if (call.at(end).is("=")) {
-                end++;
+                endIndex++;
+            } else if (call.at(endIndex).is("=")) {
+                endIndex++;
             }
         }
     }
 
-    static @Nullable References referencesOf(Slice word) {
+    static @Nullable References parseReferencePolicy(Slice word) {
         if (word.is("KEEPREF")) {
             return References.KEEP;
         }
@@ -146,44 +146,45 @@ final class StreamTrimOptions {
     }
 
     /// The index of the argument after the options.
-    int end() {
-        return end;
+    int endIndex() {
+        return endIndex;
     }
 
-    boolean isTrimmed() {
-        return isTrimmed;
+    boolean hasTrimStrategy() {
+        return hasTrimStrategy;
     }
 
     boolean isApproximate() {
         return isApproximate;
     }
 
-    boolean makesNoStream() {
-        return makesNoStream;
+    boolean hasNoMkStream() {
+        return hasNoMkStream;
     }
 
     /// Reports the estimated work of trimming the opened stream. With MINID, the number of entries to remove is not
     /// known in advance, so it is estimated by scanning the first entries.
-    void expectTrim(Call call) {
-        if (!isTrimmed) {
+    void expectTrimWork(Call call) {
+        if (!hasTrimStrategy) {
             return;
         }
         var stream = call.streams();
         long length = stream.content().length();
-        long trimmedCount = byId ? 0 : Math.max(0, length - maxLength);
-        if (byId && (length > ENTRIES_COUNTED || references != References.KEEP)) {
+        long trimmedCount = trimsByMinId ? 0 : Math.max(0, length - maxLength);
+        if (trimsByMinId && (length > COUNTED_ENTRIES_MAX || referencePolicy != References.KEEP)) {
             var entries = stream.entries(StreamId.MIN, minId);
-            while (trimmedCount < ENTRIES_COUNTED && entries.next()) {
+            while (trimmedCount < COUNTED_ENTRIES_MAX && entries.next()) {
                 call.expectWork(++trimmedCount * stream.lookupSteps());
             }
-            trimmedCount = trimmedCount == ENTRIES_COUNTED ? length : trimmedCount;
+            trimmedCount = trimmedCount == COUNTED_ENTRIES_MAX ? length : trimmedCount;
         }
-        switch (references) {
+        switch (referencePolicy) {
             case KEEP -> call.expectWork(trimmedCount / ENTRIES_TRIMMED_PER_STEP);
             case DELETE -> expectLookups(call, trimmedCount);
             case ACKNOWLEDGED ->
                 expectLookups(
-                        call, byId ? trimmedCount : Long.signum(trimmedCount) * length); // it skips what must stay
+                        call,
+                        trimsByMinId ? trimmedCount : Long.signum(trimmedCount) * length); // it skips what must stay
         }
     }
 
@@ -191,41 +192,43 @@ final class StreamTrimOptions {
     static void expectLookups(Call call, long entries) {
         var stream = call.streams();
         call.expectWork(entries
-                * (STEPS_TO_FORGET + stream.lookupSteps() + stream.content().groupCount()));
+                * (STEPS_PER_GROUP_LOOKUP
+                        + stream.lookupSteps()
+                        + stream.content().groupCount()));
     }
 
     /// @param limits the settings from which the default LIMIT of an approximate trim is computed
-    StreamTrim trim(EncodingConfig limits) {
-        if (isApproximate && !isLimited) {
-            long defaultLimit = CHUNKS_MAX * limits.streamNodeEntriesMax();
-            limit = defaultLimit <= 0 ? LIMIT_UNBOUND : Math.min(defaultLimit, LIMIT_MAX);
+    StreamTrim toStreamTrim(EncodingConfig limits) {
+        if (isApproximate && !hasLimit) {
+            long defaultLimit = DEFAULT_LIMIT_CHUNKS * limits.streamNodeEntriesMax();
+            limit = defaultLimit <= 0 ? LIMIT_FOR_UNBOUNDED_CHUNKS : Math.min(defaultLimit, DEFAULT_LIMIT_MAX);
         }
-        return new StreamTrim(byId, maxLength, minId, isApproximate, limit, references);
+        return new StreamTrim(trimsByMinId, maxLength, minId, isApproximate, limit, referencePolicy);
     }
 
     /// Whether the entry comes from an idempotent producer: IDMP or IDMPAUTO was given.
     boolean hasProducer() {
-        return producerAt > 0;
+        return producerIndex > 0;
     }
 
     Slice producer(Call call) {
-        return call.at(producerAt);
+        return call.at(producerIndex);
     }
 
     /// The id that the producer gives to the entry. IDMPAUTO derives it from the fields and values.
-    Slice producerId(Call call) {
-        int fields = end + 1;
-        return makesId
-                ? StreamProducerCommands.idOf(call, fields, (call.count() - fields) / 2)
-                : call.at(producerAt + 1);
+    Slice idempotentId(Call call) {
+        int fields = endIndex + 1;
+        return isIdmpAuto
+                ? StreamProducerCommands.contentHashId(call, fields, (call.count() - fields) / 2)
+                : call.at(producerIndex + 1);
     }
 
     /// How many words [#write(RespWriter, long)] writes.
-    int words() {
-        if (!isTrimmed) {
+    int journalArgumentCount() {
+        if (!hasTrimStrategy) {
             return 0;
         }
-        return switch (references) {
+        return switch (referencePolicy) {
             case KEEP -> 3;
             case DELETE -> 4;
             case ACKNOWLEDGED -> isApproximate ? 6 : 4;
@@ -234,22 +237,22 @@ final class StreamTrimOptions {
 
     /// Writes the options to the journal record, after the trim has run. The trim is written as an exact MAXLEN with
     /// the remaining length. With ACKED, which may keep some entries, the options are written unchanged.
-    void write(RespWriter record, long length) {
-        if (!isTrimmed) {
+    void write(RespWriter record, long remainingLength) {
+        if (!hasTrimStrategy) {
             return;
         }
-        if (references != References.ACKNOWLEDGED) {
+        if (referencePolicy != References.ACKNOWLEDGED) {
             record.bulk(JournalKeywords.MAXLEN);
             record.bulk("=");
-            record.bulk(length);
-            if (references == References.DELETE) {
+            record.bulk(remainingLength);
+            if (referencePolicy == References.DELETE) {
                 record.bulk("DELREF");
             }
             return;
         }
-        record.bulk(byId ? "MINID" : "MAXLEN");
+        record.bulk(trimsByMinId ? "MINID" : "MAXLEN");
         record.bulk(isApproximate ? "~" : "=");
-        record.bulk(byId ? minId.toString() : Long.toString(maxLength));
+        record.bulk(trimsByMinId ? minId.toString() : Long.toString(maxLength));
         if (isApproximate) {
             record.bulk("LIMIT");
             record.bulk(limit);

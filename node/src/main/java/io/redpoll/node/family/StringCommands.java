@@ -26,18 +26,18 @@ import java.util.function.LongSupplier;
 
 /// Strings: plain bytes, numbers and counters.
 public final class StringCommands implements Family {
-    private static final String EXPIRY =
+    private static final String EXPIRY_SYNTAX =
             "EX seconds:integer|PX milliseconds:integer|EXAT unix-time-seconds:unix-time|PXAT"
                     + " unix-time-milliseconds:unix-time";
 
     /// Up to this length, padding a string with zeros is always fast, so the work is not estimated.
-    private static final int GAP_CHECKED_BYTES = 1 << 20;
+    private static final int SMALL_STRING_BYTES_MAX = 1 << 20;
 
-    private final LongSupplier bytesMax;
+    private final LongSupplier stringBytesMax;
 
-    /// @param bytesMax the longest value that APPEND and SETRANGE may create: `proto-max-bulk-len`
-    public StringCommands(LongSupplier bytesMax) {
-        this.bytesMax = bytesMax;
+    /// @param stringBytesMax the longest value that APPEND and SETRANGE may create: `proto-max-bulk-len`
+    public StringCommands(LongSupplier stringBytesMax) {
+        this.stringBytesMax = stringBytesMax;
     }
 
     @Override
@@ -67,16 +67,16 @@ public final class StringCommands implements Family {
 
     final Command set = writes(
                     "set key value [NX|XX|IFEQ ifeq-value|IFNE ifne-value|IFDEQ ifdeq-digest|IFDNE ifdne-digest] [GET] ["
-                            + EXPIRY + "|KEEPTTL]",
+                            + EXPIRY_SYNTAX + "|KEEPTTL]",
                     GROWS)
             .does("Sets a key to a string, and replaces any former value.")
             .since("1.0.0", "O(1)")
             .keyAccess(KeyAccess.EXCHANGES)
-            .keysFoundBy(StringCommands::keyOfSet)
+            .keysFoundBy(StringCommands::findSetKey)
             .by(this::set);
 
     /// SET reads the key only if it has GET.
-    private static boolean keyOfSet(Arguments call, KeyPositions into) {
+    private static boolean findSetKey(Arguments call, KeyPositions into) {
         boolean reads = false;
         for (int i = 3; i < call.count(); i++) {
             reads |= call.at(i).is("GET");
@@ -110,29 +110,32 @@ public final class StringCommands implements Family {
                 onlyNew = true;
             } else if (options.is("XX") && !onlyNew && comparison == null) {
                 onlyOld = true;
-            } else if (ValueCondition.isNamed(options.current()) && !onlyNew && !onlyOld && comparison == null) {
-                comparison = ValueCondition.named(options.current(), SYNTAX);
+            } else if (ValueCondition.isConditionKeyword(options.current())
+                    && !onlyNew
+                    && !onlyOld
+                    && comparison == null) {
+                comparison = ValueCondition.parse(options.current(), SYNTAX);
                 options.value();
                 compared = options.index();
             } else if (options.is("GET")) {
                 get = true;
             } else if (options.is("KEEPTTL") && expiry == 0) {
                 keepsExpiry = true;
-            } else if (ExpiryParser.isGiven(options) && expiry == 0 && !keepsExpiry) {
+            } else if (ExpiryParser.isExpiryOption(options) && expiry == 0 && !keepsExpiry) {
                 expiry = options.index();
                 options.value();
             } else {
                 throw SYNTAX;
             }
         }
-        long expiresAt = keepsExpiry ? KEEP_EXPIRY : ExpiryParser.readAt(call, expiry);
+        long expiresAt = keepsExpiry ? KEEP_EXPIRY : ExpiryParser.parseUnixMsAt(call, expiry);
         var key = call.at(1);
         if (get) {
             replyValue(call, key);
         }
         boolean refused = comparison == null
                 ? (onlyNew || onlyOld) && call.keys().exists(key) != onlyOld
-                : !compares(call, comparison, call.at(compared));
+                : !conditionHolds(call, comparison, call.at(compared));
         if (!refused) {
             setUntil(call, key, call.at(2), expiresAt);
         }
@@ -145,7 +148,7 @@ public final class StringCommands implements Family {
         }
     }
 
-    private static boolean compares(Call call, ValueCondition comparison, Slice given) {
+    private static boolean conditionHolds(Call call, ValueCondition comparison, Slice given) {
         var value = call.strings().get(call.at(1));
         return value == null ? comparison.holdsForMissingKey() : comparison.holds(value, given);
     }
@@ -171,8 +174,8 @@ public final class StringCommands implements Family {
         call.journalRecord().bulk(JournalKeywords.KEEPTTL);
     }
 
-    private static void journalSet(Call call, int words, Slice key, Slice value) {
-        var record = call.journalAs(words);
+    private static void journalSet(Call call, int argumentCount, Slice key, Slice value) {
+        var record = call.journalAs(argumentCount);
         record.bulk(JournalKeywords.SET);
         record.bulk(key);
         record.bulk(value);
@@ -251,7 +254,7 @@ public final class StringCommands implements Family {
         }
     }
 
-    final Command getex = writes("getex key [" + EXPIRY + "|PERSIST]", FAST)
+    final Command getex = writes("getex key [" + EXPIRY_SYNTAX + "|PERSIST]", FAST)
             .does("Returns the string at a key and sets or removes its time to live.")
             .since("6.2.0", "O(1)")
             .keyAccess(KeyAccess.EXCHANGES)
@@ -266,7 +269,7 @@ public final class StringCommands implements Family {
         while (options.next()) {
             if (options.is("PERSIST") && expiry == 0) {
                 persist = true;
-            } else if (ExpiryParser.isGiven(options) && expiry == 0 && !persist) {
+            } else if (ExpiryParser.isExpiryOption(options) && expiry == 0 && !persist) {
                 expiry = options.index();
                 options.value();
             } else {
@@ -278,7 +281,7 @@ public final class StringCommands implements Family {
             call.reply().nil(); // as in Redis, whatever the time is
             return;
         }
-        long expiresAt = ExpiryParser.readAt(call, expiry);
+        long expiresAt = ExpiryParser.parseUnixMsAt(call, expiry);
         replyValue(call, key);
         if (persist && call.keys().persist(key)) {
             var record = call.journalAs(2);
@@ -317,7 +320,7 @@ public final class StringCommands implements Family {
     /// Replies with OK.
     void mset(Call call) {
         requirePairs(call);
-        setAll(call);
+        setAllPairs(call);
         call.reply().ok();
     }
 
@@ -336,11 +339,12 @@ public final class StringCommands implements Family {
                 return;
             }
         }
-        setAll(call);
+        setAllPairs(call);
         call.reply().integer(1);
     }
 
-    final Command msetex = writes("msetex numkeys key value [key value ...] [NX|XX] [" + EXPIRY + "|KEEPTTL]", GROWS)
+    final Command msetex = writes(
+                    "msetex numkeys key value [key value ...] [NX|XX] [" + EXPIRY_SYNTAX + "|KEEPTTL]", GROWS)
             .does("Sets several keys to strings with a common expiry time.")
             .since("8.4.0", "O(N) where N is the number of keys")
             .tips("request_policy:multi_shard", "response_policy:all_succeeded")
@@ -371,14 +375,14 @@ public final class StringCommands implements Family {
                 onlyOld = true;
             } else if (options.is("KEEPTTL") && expiry == 0) {
                 keepsExpiry = true;
-            } else if (ExpiryParser.isGiven(options) && expiry == 0 && !keepsExpiry) {
+            } else if (ExpiryParser.isExpiryOption(options) && expiry == 0 && !keepsExpiry) {
                 expiry = options.index();
                 options.value();
             } else {
                 throw SYNTAX;
             }
         }
-        long expiresAt = keepsExpiry ? KEEP_EXPIRY : ExpiryParser.readAt(call, expiry);
+        long expiresAt = keepsExpiry ? KEEP_EXPIRY : ExpiryParser.parseUnixMsAt(call, expiry);
         for (int i = 2; i < end && (onlyNew || onlyOld); i += 2) {
             if (call.keys().exists(call.at(i)) != onlyOld) {
                 call.reply().integer(0);
@@ -397,7 +401,7 @@ public final class StringCommands implements Family {
         }
     }
 
-    private static void setAll(Call call) {
+    private static void setAllPairs(Call call) {
         for (int i = 1; i < call.count(); i += 2) {
             call.strings().set(call.at(i), call.at(i + 1), NO_EXPIRY);
         }
@@ -411,12 +415,13 @@ public final class StringCommands implements Family {
 
     /// Replies with the new length.
     void append(Call call) {
-        requireLength(call, call.strings().length(call.at(1)) + call.at(2).length());
+        requireAllowedLength(
+                call, call.strings().length(call.at(1)) + call.at(2).length());
         call.reply().integer(call.strings().append(call.at(1), call.at(2)));
     }
 
-    private void requireLength(Call call, long bytes) {
-        if (bytes > bytesMax.getAsLong() && !call.isFromServer()) {
+    private void requireAllowedLength(Call call, long bytes) {
+        if (bytes > stringBytesMax.getAsLong() && !call.isFromServer()) {
             throw STRING_TOO_LONG;
         }
         requireMemory(call, bytes);
@@ -428,7 +433,7 @@ public final class StringCommands implements Family {
         if (!call.data().fitsMaxmemory(length) && !call.cannotBeRefused()) {
             throw STRING_TOO_LONG;
         }
-        if (length > GAP_CHECKED_BYTES) {
+        if (length > SMALL_STRING_BYTES_MAX) {
             long added = length - call.strings().length(call.at(1));
             if (added > 0 && !call.cannotBeRefused() && !call.control().isBelowCeiling(added)) {
                 throw CommandException.OUT_OF_MEMORY;
@@ -456,7 +461,7 @@ public final class StringCommands implements Family {
 
     /// Replies with the new number.
     void incr(Call call) {
-        add(call, 1);
+        incrementAndReply(call, 1);
     }
 
     final Command decr = writes("decr key", GROWS, FAST)
@@ -467,7 +472,7 @@ public final class StringCommands implements Family {
 
     /// Replies with the new number.
     void decr(Call call) {
-        add(call, -1);
+        incrementAndReply(call, -1);
     }
 
     final Command incrby = writes("incrby key increment:integer", GROWS, FAST)
@@ -478,7 +483,7 @@ public final class StringCommands implements Family {
 
     /// Replies with the new number.
     void incrby(Call call) {
-        add(call, call.longAt(2));
+        incrementAndReply(call, call.longAt(2));
     }
 
     final Command decrby = writes("decrby key decrement:integer", GROWS, FAST)
@@ -493,11 +498,11 @@ public final class StringCommands implements Family {
         if (decrement == Long.MIN_VALUE) {
             throw CommandException.error("decrement would overflow");
         }
-        add(call, -decrement);
+        incrementAndReply(call, -decrement);
     }
 
-    private static void add(Call call, long by) {
-        call.reply().integer(call.strings().increment(call.at(1), by));
+    private static void incrementAndReply(Call call, long amount) {
+        call.reply().integer(call.strings().increment(call.at(1), amount));
     }
 
     final Command incrbyfloat = writes("incrbyfloat key increment:double", GROWS, FAST)
@@ -556,8 +561,8 @@ public final class StringCommands implements Family {
 
     /// Reports the estimated work of growing a string to `length` bytes. The gap before the written part must be filled
     /// with zeros.
-    static void expectLength(Call call, long length) {
-        if (length > GAP_CHECKED_BYTES) {
+    static void expectGrowthWork(Call call, long length) {
+        if (length > SMALL_STRING_BYTES_MAX) {
             call.expectBytes(length - call.strings().length(call.at(1)));
         }
     }
@@ -582,8 +587,8 @@ public final class StringCommands implements Family {
         if (offset > Slice.VALUE_BYTES_MAX) {
             throw STRING_TOO_LONG;
         }
-        requireLength(call, offset + bytes.length());
-        expectLength(call, offset + bytes.length());
+        requireAllowedLength(call, offset + bytes.length());
+        expectGrowthWork(call, offset + bytes.length());
         call.reply().integer(call.strings().setRange(call.at(1), offset, bytes));
     }
 }

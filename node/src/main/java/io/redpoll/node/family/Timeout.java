@@ -12,18 +12,18 @@ import java.util.regex.Pattern;
 
 /// The timeout of a blocking command.
 final class Timeout {
-    private static final int LENGTH_MAX = 256;
+    private static final int TEXT_LENGTH_MAX = 256;
 
-    private static final Pattern DECIMAL = Pattern.compile("[-+]?([0-9]+\\.?[0-9]*|\\.[0-9]+)(e[-+]?[0-9]+)?");
-    private static final Pattern INFINITE = Pattern.compile("[-+]?inf(inity)?");
+    private static final Pattern DECIMAL_PATTERN = Pattern.compile("[-+]?([0-9]+\\.?[0-9]*|\\.[0-9]+)(e[-+]?[0-9]+)?");
+    private static final Pattern INFINITY_PATTERN = Pattern.compile("[-+]?inf(inity)?");
 
     private Timeout() {}
 
     /// The argument at `index`, a number of seconds, converted to milliseconds, rounded up; 0 for no timeout.
     ///
     /// @throws CommandException if it is not a number, negative or too large
-    static long secondsAt(Call call, int index) {
-        double ms = number(call.at(index).toString()) * 1000;
+    static long parseSecondsToMs(Call call, int index) {
+        double ms = parseDouble(call.at(index).toString()) * 1000;
         if (ms < 0) {
             throw NEGATIVE_TIMEOUT;
         }
@@ -34,15 +34,15 @@ final class Timeout {
     }
 
     /// Accepts the numbers that C's strtold does.
-    private static double number(String text) {
+    private static double parseDouble(String text) {
         var lower = Ascii.toLowerCase(text);
-        if (lower.length() > LENGTH_MAX) {
+        if (lower.length() > TEXT_LENGTH_MAX) {
             throw TIMEOUT_NOT_A_FLOAT;
         }
-        if (DECIMAL.matcher(lower).matches()) {
+        if (DECIMAL_PATTERN.matcher(lower).matches()) {
             return Double.parseDouble(lower);
         }
-        if (INFINITE.matcher(lower).matches()) {
+        if (INFINITY_PATTERN.matcher(lower).matches()) {
             return lower.startsWith("-") ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
         }
         double hexadecimal = Doubles.parseHexadecimal(lower);

@@ -10,9 +10,9 @@ import java.lang.invoke.MethodType;
 /// Trigonometric functions of the system's C library. Java's results sometimes differ in the last bit, which is visible
 /// in distances that are stored with all their digits. Java's functions are used only if the library is not available.
 final class Trigonometry {
-    private static final MethodHandle SIN = function("sin");
-    private static final MethodHandle COS = function("cos");
-    private static final MethodHandle ASIN = function("asin");
+    private static final MethodHandle SIN = lookUpFunction("sin");
+    private static final MethodHandle COS = lookUpFunction("cos");
+    private static final MethodHandle ASIN = lookUpFunction("asin");
 
     private Trigonometry() {}
 
@@ -40,7 +40,7 @@ final class Trigonometry {
         }
     }
 
-    private static MethodHandle function(String name) {
+    private static MethodHandle lookUpFunction(String name) {
         var linker = Linker.nativeLinker();
         var found = linker.defaultLookup().find(name);
         if (found.isPresent()) {

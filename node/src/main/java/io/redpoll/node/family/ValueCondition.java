@@ -17,17 +17,17 @@ enum ValueCondition {
 
     /// Returns the condition that a word names.
     ///
-    /// @throws CommandException `otherwise`, if the word is not a condition
-    static ValueCondition named(Slice word, CommandException otherwise) {
+    /// @throws CommandException `errorIfUnknown`, if the word is not a condition
+    static ValueCondition parse(Slice word, CommandException errorIfUnknown) {
         for (var comparison : ALL) {
             if (word.is(comparison.name())) {
                 return comparison;
             }
         }
-        throw otherwise;
+        throw errorIfUnknown;
     }
 
-    static boolean isNamed(Slice word) {
+    static boolean isConditionKeyword(Slice word) {
         for (var comparison : ALL) {
             if (word.is(comparison.name())) {
                 return true;
@@ -43,22 +43,22 @@ enum ValueCondition {
 
     /// Whether the condition holds for the key's current value.
     ///
-    /// @param given the value to compare with, or its digest in hexadecimal
+    /// @param expected the value to compare with, or its digest in hexadecimal
     /// @throws CommandException if a digest does not have 16 digits
-    boolean holds(Slice value, Slice given) {
+    boolean holds(Slice value, Slice expected) {
         return switch (this) {
-            case IFEQ -> value.sameAs(given);
-            case IFNE -> !value.sameAs(given);
-            case IFDEQ -> hasDigest(value, given);
-            case IFDNE -> !hasDigest(value, given);
+            case IFEQ -> value.sameAs(expected);
+            case IFNE -> !value.sameAs(expected);
+            case IFDEQ -> hasDigest(value, expected);
+            case IFDNE -> !hasDigest(value, expected);
         };
     }
 
-    private static boolean hasDigest(Slice value, Slice given) {
-        if (given.length() != DIGEST_LENGTH) {
+    private static boolean hasDigest(Slice value, Slice expectedDigest) {
+        if (expectedDigest.length() != DIGEST_LENGTH) {
             throw CommandException.INVALID_DIGEST_LENGTH;
         }
-        return given.is(digest(value));
+        return expectedDigest.is(digest(value));
     }
 
     /// The digest of a value, as 16 hexadecimal digits.

@@ -89,14 +89,14 @@ public final class MemorySection implements InfoSection {
         to.line("used_memory_lua", 0)
                 .line("used_memory_vm_eval", 0)
                 .line("used_memory_lua_human", "0B")
-                .line("used_memory_scripts_eval", scripts.bytes())
+                .line("used_memory_scripts_eval", scripts.heapBytes())
                 .line("number_of_cached_scripts", scripts.count())
-                .line("number_of_functions", functions.count())
+                .line("number_of_functions", functions.functionCount())
                 .line("number_of_libraries", functions.libraryCount())
                 .line("used_memory_vm_functions", 0)
                 .bytesWithHuman("used_memory_vm_total", 0)
                 .line("used_memory_functions", ofFunctions)
-                .bytesWithHuman("used_memory_scripts", scripts.bytes() + ofFunctions);
+                .bytesWithHuman("used_memory_scripts", scripts.heapBytes() + ofFunctions);
     }
 
     /// The fragmentation fields leave out the JVM's own memory, because monitoring tools warn if these values are high.

@@ -8,7 +8,7 @@ import io.redpoll.platform.bytes.Slice;
 /// lost, as for clients that are not connected.
 public interface Broadcast {
     /// For a node without other nodes: sends nothing.
-    Broadcast LOCAL = new Broadcast() {
+    Broadcast NONE = new Broadcast() {
         @Override
         public void published(Slice channel, Slice message) {}
 

@@ -39,7 +39,7 @@ public final class Channels {
     /// limit.
     public static final int MESSAGE_BYTES_MAX = 32 << 20;
 
-    private static final int CHANNEL_LOCKS = 64;
+    private static final int CHANNEL_LOCK_COUNT = 64;
 
     /// The approximate heap memory of one subscription, without the bytes of the name.
     private static final int SUBSCRIPTION_HEAP_BYTES = 800;
@@ -48,23 +48,23 @@ public final class Channels {
     private static final int SUBSCRIBER_HEAP_BYTES = 700;
 
     /// The budget for matching one message against all patterns, in compared bytes. Once it is used up, each
-    /// further pattern may [backtrack][Glob] over only [#REPEATED_BYTES_MAX] bytes. That is enough for any pattern
-    /// that was not designed to be slow.
+    /// further pattern may [backtrack][Glob] over only [#BACKTRACKED_BYTES_MAX] bytes. That is enough for any
+    /// pattern that was not designed to be slow.
     private static final long COMPARED_BYTES_MAX = 1 << 20;
 
-    private static final int REPEATED_BYTES_MAX = 1_000;
+    private static final int BACKTRACKED_BYTES_MAX = 1_000;
     /// A virtual thread, such as that of a peer's message, leaves its carrier after this many compared bytes.
     /// Otherwise a few of them would delay health checks and elections.
-    private static final long BYTES_PER_PAUSE = 1 << 20;
+    private static final long BYTES_PER_YIELD = 1 << 20;
 
-    private static final int BYTES_COMPARED_IN_A_STEP = 50;
+    private static final int COMPARED_BYTES_PER_STEP = 50;
 
     /// The most work for one message of [#publishWithoutWaiting(Slice, Slice)] on the caller's thread. It is low,
     /// because one command can cause many events.
-    private static final int STEPS_AT_ONCE_MAX = 200;
+    private static final int INLINE_EVENT_STEPS_MAX = 200;
 
     /// The most work for a master's message before its next write. It is high, because queued messages can be dropped.
-    private static final long STEPS_OF_MASTER_MAX = 10 * Call.STEPS_ON_LOOP_MAX;
+    private static final long MASTER_MESSAGE_STEPS_MAX = 10 * Call.STEPS_ON_LOOP_MAX;
 
     /// A faster message of a master is not counted, because even a socket full of them takes only seconds.
     private static final long SLOW_MESSAGE_NS = TimeUnit.MICROSECONDS.toNanos(20);
@@ -72,10 +72,10 @@ public final class Channels {
     /// How long a series of slow messages may delay a master's writes. After that, they get half of the time.
     private static final long SLOW_SERIES_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    private final DeliveryQueue queue = new DeliveryQueue();
+    private final DeliveryQueue deliveryQueue = new DeliveryQueue();
     private final LongSupplier unsentBytesMax;
     private final long patternBytesMax;
-    private final Map<Kind, Map<Name, Set<Subscriber>>> listeners = new EnumMap<>(Kind.class);
+    private final Map<Kind, Map<Name, Set<Subscriber>>> subscribersByKind = new EnumMap<>(Kind.class);
     private final Map<Session, Subscriber> subscriberOfSession = new ConcurrentHashMap<>();
 
     /// When a master's writes will have had as much time as its slow messages. Used by the thread that applies them.
@@ -91,14 +91,14 @@ public final class Channels {
     private final AtomicLong bytesAfterStars = new AtomicLong();
 
     /// How many subscriptions may get keyspace events.
-    private final AtomicInteger eventSubscriptions = new AtomicInteger();
+    private final AtomicInteger eventSubscriptionCount = new AtomicInteger();
 
     /// Striped locks, selected by the hash of the channel's name. A lock is held while a message is delivered, so that
     /// all subscribers get the messages in the same order.
-    private final Object[] channelLocks = new Object[CHANNEL_LOCKS];
+    private final Object[] channelLocks = new Object[CHANNEL_LOCK_COUNT];
 
     /// The last argument of [#endSubscriptionsOfLostSlots(IntPredicate)].
-    private volatile IntPredicate servedSlots = _ -> true;
+    private volatile IntPredicate isSlotServed = _ -> true;
 
     /// Uses Redis's default for the output limit of subscribers.
     public Channels() {
@@ -115,41 +115,44 @@ public final class Channels {
         this.patternBytesMax = patternBytesMax;
         this.unsentBytesMax = unsentBytesMax;
         for (var kind : Kind.values()) {
-            listeners.put(kind, new ConcurrentHashMap<>());
+            subscribersByKind.put(kind, new ConcurrentHashMap<>());
         }
-        for (int i = 0; i < CHANNEL_LOCKS; i++) {
+        for (int i = 0; i < CHANNEL_LOCK_COUNT; i++) {
             channelLocks[i] = new Object();
         }
     }
 
-    private Map<Name, Set<Subscriber>> listeners(Kind kind) {
-        return listeners.getOrDefault(kind, Map.of());
+    private Map<Name, Set<Subscriber>> subscribersByName(Kind kind) {
+        return subscribersByKind.getOrDefault(kind, Map.of());
     }
 
     /// Delivers a message to all subscribers on this node. The bytes are copied.
     ///
     /// @return the number of receivers; a session with two matching subscriptions counts twice
     public int publish(Slice channel, Slice message) {
-        return publish(Kind.CHANNEL, Name.of(channel), message.toBytes(MESSAGE_BYTES_MAX), matches(channel));
+        return deliverOrEnqueue(
+                Kind.CHANNEL, Name.of(channel), message.toBytes(MESSAGE_BYTES_MAX), matchingPatterns(channel));
     }
 
     /// Like [#publish(Slice, Slice)], but does not copy the bytes, which must not be changed any more: for messages
     /// from another node.
     public int publish(byte[] channel, byte[] message) {
         var name = Name.of(channel);
-        return publish(Kind.CHANNEL, name, message, matches(name));
+        return deliverOrEnqueue(Kind.CHANNEL, name, message, matchingPatterns(name));
     }
 
     /// Like [#publish(Slice, Slice)], for a caller that can neither wait nor move to a worker thread. If there are
     /// many patterns or subscribers, a background thread delivers the message.
     void publishWithoutWaiting(Slice channel, Slice message) {
-        if (matchingSteps(channel) + eventSubscriptions() <= STEPS_AT_ONCE_MAX) {
+        if (matchingSteps(channel) + eventSubscriptionCount() <= INLINE_EVENT_STEPS_MAX) {
             publish(channel, message);
             return;
         }
         var name = Name.of(channel);
         var payload = message.toBytes(MESSAGE_BYTES_MAX);
-        queue.add((long) channel.length() + payload.length, () -> deliver(Kind.CHANNEL, name, payload, matches(name)));
+        deliveryQueue.add(
+                (long) channel.length() + payload.length,
+                () -> deliver(Kind.CHANNEL, name, payload, matchingPatterns(name)));
     }
 
     /// Like [#publish(byte[], byte[])] or [#publishInShard(byte[], byte[])], for the thread that applies a master's
@@ -158,49 +161,49 @@ public final class Channels {
         var name = Name.of(channel);
         Runnable delivery = isSharded
                 ? () -> deliver(Kind.SHARD_CHANNEL, name, message, List.of())
-                : () -> deliver(Kind.CHANNEL, name, message, matches(name));
+                : () -> deliver(Kind.CHANNEL, name, message, matchingPatterns(name));
         long beganNs = System.nanoTime();
-        if (queue.isEmpty()
+        if (deliveryQueue.isEmpty()
                 && masterCatchUpEndNs - beganNs < SLOW_SERIES_NS
-                && (isSharded || matchingSteps(channel.length) <= STEPS_OF_MASTER_MAX)) {
+                && (isSharded || matchingSteps(channel.length) <= MASTER_MESSAGE_STEPS_MAX)) {
             delivery.run();
             long tookNs = System.nanoTime() - beganNs;
             if (tookNs > SLOW_MESSAGE_NS) {
                 masterCatchUpEndNs = beganNs + Math.max(0, masterCatchUpEndNs - beganNs) + 2 * tookNs;
             }
         } else {
-            queue.addOrDrop((long) channel.length + message.length, delivery);
+            deliveryQueue.addOrDrop((long) channel.length + message.length, delivery);
         }
     }
 
     /// Delivers a message at once, unless it would overtake queued ones.
-    private int publish(Kind kind, Name name, byte[] payload, List<Name> matches) {
-        if (queue.isEmpty()) {
+    private int deliverOrEnqueue(Kind kind, Name name, byte[] payload, List<Name> matches) {
+        if (deliveryQueue.isEmpty()) {
             return deliver(kind, name, payload, matches);
         }
-        int count = count(kind, name);
+        int count = subscriberCount(kind, name);
         long bytes = (long) name.bytes().length + payload.length;
         for (var match : matches) {
-            count += count(Kind.PATTERN, match);
+            count += subscriberCount(Kind.PATTERN, match);
             bytes += heapBytes(match); // the subscription may end meanwhile
         }
         if (count > 0) {
-            queue.add(bytes, () -> deliver(kind, name, payload, matches));
+            deliveryQueue.add(bytes, () -> deliver(kind, name, payload, matches));
         }
         return count;
     }
 
     private int deliver(Kind kind, Name name, byte[] payload, List<Name> matches) {
         synchronized (lockOf(name)) {
-            int count = deliver(kind, name, payload);
+            int count = deliverToChannel(kind, name, payload);
             if (!matches.isEmpty()) {
                 var message = new Message(name, payload);
                 for (var match : matches) {
-                    count += deliver(
+                    count += deliverToSubscribers(
                             message,
                             Kind.PATTERN,
                             match,
-                            listeners(Kind.PATTERN).getOrDefault(match, Set.of()));
+                            subscribersByName(Kind.PATTERN).getOrDefault(match, Set.of()));
                 }
             }
             return count;
@@ -214,25 +217,25 @@ public final class Channels {
 
     private long matchingSteps(int channelBytes) {
         long count = patternCount();
-        long repeatedMax = COMPARED_BYTES_MAX + Glob.REPEATED_COMPARISONS_MAX + count * REPEATED_BYTES_MAX;
+        long repeatedMax = COMPARED_BYTES_MAX + Glob.REPEATED_COMPARISONS_MAX + count * BACKTRACKED_BYTES_MAX;
         long repeated = Math.min(bytesAfterStars.get() * channelBytes, repeatedMax);
-        long ofLongPatterns = Math.max(0, patternBytes.get() - count * BYTES_COMPARED_IN_A_STEP) + repeated;
-        return count * (1L + channelBytes / BYTES_COMPARED_IN_A_STEP) + ofLongPatterns / BYTES_COMPARED_IN_A_STEP;
+        long ofLongPatterns = Math.max(0, patternBytes.get() - count * COMPARED_BYTES_PER_STEP) + repeated;
+        return count * (1L + channelBytes / COMPARED_BYTES_PER_STEP) + ofLongPatterns / COMPARED_BYTES_PER_STEP;
     }
 
     /// An upper limit for the receivers of a keyspace event.
-    int eventSubscriptions() {
-        return eventSubscriptions.get();
+    int eventSubscriptionCount() {
+        return eventSubscriptionCount.get();
     }
 
     /// The work of waiting for room for a message: too much for an event loop if the queue is nearly full.
-    long waitingSteps(long bytes) {
-        return queue.isNearlyFull(bytes) ? Call.STEPS_ON_LOOP_MAX + 1 : 0;
+    long queueWaitSteps(long bytes) {
+        return deliveryQueue.isNearlyFull(bytes) ? Call.STEPS_ON_LOOP_MAX + 1 : 0;
     }
 
     /// See [DeliveryQueue#isBehind()].
-    boolean isBehind() {
-        return queue.isBehind();
+    boolean isDeliveryBehind() {
+        return deliveryQueue.isBehind();
     }
 
     /// Delivers a message to all subscribers of a shard channel on this node.
@@ -246,38 +249,38 @@ public final class Channels {
     }
 
     private int publishInShard(Name name, byte[] payload) {
-        return publish(Kind.SHARD_CHANNEL, name, payload, List.of());
+        return deliverOrEnqueue(Kind.SHARD_CHANNEL, name, payload, List.of());
     }
 
     private Object lockOf(Name name) {
-        return channelLocks[((name.hashCode() * 0x9e37_79b9) >>> 16) % CHANNEL_LOCKS];
+        return channelLocks[((name.hashCode() * 0x9e37_79b9) >>> 16) % CHANNEL_LOCK_COUNT];
     }
 
-    private int deliver(Kind kind, Name channel, byte[] payload) {
-        var found = listeners(kind).get(channel);
-        return found == null ? 0 : deliver(new Message(channel, payload), kind, channel, found);
+    private int deliverToChannel(Kind kind, Name channel, byte[] payload) {
+        var found = subscribersByName(kind).get(channel);
+        return found == null ? 0 : deliverToSubscribers(new Message(channel, payload), kind, channel, found);
     }
 
-    private List<Name> matches(Name channel) {
+    private List<Name> matchingPatterns(Name channel) {
         if (patternCount() == 0) {
             return List.of();
         }
         try (var buffer = new NameBuffer()) {
-            return matches(buffer.of(channel));
+            return matchingPatterns(buffer.of(channel));
         }
     }
 
     /// The patterns that match a channel's name.
-    private List<Name> matches(Slice channel) {
+    private List<Name> matchingPatterns(Slice channel) {
         if (patternCount() == 0) {
             return List.of();
         }
         var matches = new ArrayList<Name>();
         long compared = 0;
-        long pauseAt = Thread.currentThread().isVirtual() ? BYTES_PER_PAUSE : Long.MAX_VALUE;
+        long pauseAt = Thread.currentThread().isVirtual() ? BYTES_PER_YIELD : Long.MAX_VALUE;
         try (var buffer = new NameBuffer()) {
             for (var pattern : patterns) {
-                int repeatedMax = compared < COMPARED_BYTES_MAX ? Glob.REPEATED_COMPARISONS_MAX : REPEATED_BYTES_MAX;
+                int repeatedMax = compared < COMPARED_BYTES_MAX ? Glob.REPEATED_COMPARISONS_MAX : BACKTRACKED_BYTES_MAX;
                 int result = Glob.matchAndCountBytes(buffer.of(pattern), channel, false, repeatedMax);
                 compared += Math.abs(result);
                 if (result > 0) {
@@ -285,14 +288,14 @@ public final class Channels {
                 }
                 if (compared > pauseAt) {
                     LockSupport.parkNanos(1);
-                    pauseAt = compared + BYTES_PER_PAUSE;
+                    pauseAt = compared + BYTES_PER_YIELD;
                 }
             }
         }
         return Collections.unmodifiableList(matches);
     }
 
-    private static int deliver(Message message, Kind kind, Name subscribed, Set<Subscriber> to) {
+    private static int deliverToSubscribers(Message message, Kind kind, Name subscribed, Set<Subscriber> to) {
         int count = 0;
         for (var subscriber : to) {
             subscriber.deliver(message, kind, subscribed);
@@ -308,27 +311,27 @@ public final class Channels {
     void subscribe(Session session, Kind kind, Name name) {
         if (kind == Kind.PATTERN
                 && patternBytes.get() + name.bytes().length > patternBytesMax
-                && !listeners(kind).containsKey(name)) {
+                && !subscribersByName(kind).containsKey(name)) {
             throw CommandException.error("all patterns together may have only " + patternBytesMax + " bytes");
         }
         var subscriber = Objects.requireNonNullElseGet(subscriberOfSession.get(session), () -> addSubscriber(session));
         if (!subscriber.namesOf(kind).contains(name)) {
             session.chargeHeap(heapBytes(name));
             subscriber.namesOf(kind).add(name);
-            eventSubscriptions.addAndGet(mayGetEvents(kind, name) ? 1 : 0);
-            listeners(kind).compute(name, (same, before) -> {
+            eventSubscriptionCount.addAndGet(mayMatchKeyspaceEvents(kind, name) ? 1 : 0);
+            subscribersByName(kind).compute(name, (same, before) -> {
                 var set = before;
                 if (set == null) {
                     set = new ShrinkingSet<Subscriber>(ConcurrentHashMap::newKeySet);
                     if (kind == Kind.PATTERN) {
                         patterns.add(name);
-                        countBytes(name, 1);
+                        updatePatternBytes(name, 1);
                     }
                 }
                 set.add(subscriber);
                 return set;
             });
-            subscriber.updateCounts();
+            subscriber.updateSessionCounts();
         }
     }
 
@@ -350,37 +353,37 @@ public final class Channels {
         if (subscriber != null && subscriber.namesOf(kind).remove(name)) {
             removeSubscription(subscriber, kind, name);
             session.chargeHeap(-heapBytes(name));
-            subscriber.updateCounts();
+            subscriber.updateSessionCounts();
         }
     }
 
     /// The channels of keyspace events begin with an underscore.
-    private static boolean mayGetEvents(Kind kind, Name name) {
+    private static boolean mayMatchKeyspaceEvents(Kind kind, Name name) {
         var beginnings = kind == Kind.PATTERN ? "_*?[\\" : "_";
         return name.bytes().length > 0 && beginnings.indexOf(name.bytes()[0]) >= 0;
     }
 
     private void removeSubscription(Subscriber subscriber, Kind kind, Name name) {
-        eventSubscriptions.addAndGet(mayGetEvents(kind, name) ? -1 : 0);
-        listeners(kind).computeIfPresent(name, (same, set) -> {
+        eventSubscriptionCount.addAndGet(mayMatchKeyspaceEvents(kind, name) ? -1 : 0);
+        subscribersByName(kind).computeIfPresent(name, (same, set) -> {
             set.remove(subscriber);
             if (!set.isEmpty()) {
                 return set;
             }
             if (kind == Kind.PATTERN) {
                 patterns.remove(name);
-                countBytes(name, -1);
+                updatePatternBytes(name, -1);
             }
             return null;
         });
     }
 
     /// @param sign 1 if the pattern got its first subscriber; -1 if it lost its last
-    private void countBytes(Name pattern, long sign) {
+    private void updatePatternBytes(Name pattern, long sign) {
         var bytes = pattern.bytes();
         int star = Bytes.indexOf(bytes, (byte) '*');
         patternBytes.addAndGet(sign * bytes.length);
-        bytesAfterStars.addAndGet(star < 0 ? 0 : sign * Math.max(0, bytes.length - star - BYTES_COMPARED_IN_A_STEP));
+        bytesAfterStars.addAndGet(star < 0 ? 0 : sign * Math.max(0, bytes.length - star - COMPARED_BYTES_PER_STEP));
     }
 
     /// The session's subscriptions, in the order in which they were made. On the session's event loop.
@@ -403,7 +406,7 @@ public final class Channels {
             subscriber.namesOf(kind).clear();
         }
         session.chargeHeap(-SUBSCRIBER_HEAP_BYTES);
-        subscriber.updateCounts();
+        subscriber.updateSessionCounts();
     }
 
     /// Ends all subscriptions to channels of slots that this node does not serve any more, and notifies the clients,
@@ -411,8 +414,8 @@ public final class Channels {
     ///
     /// @param isServed whether this node serves the channels of a slot
     public void endSubscriptionsOfLostSlots(IntPredicate isServed) {
-        servedSlots = isServed;
-        listeners(Kind.SHARD_CHANNEL).forEach((name, subscribers) -> {
+        isSlotServed = isServed;
+        subscribersByName(Kind.SHARD_CHANNEL).forEach((name, subscribers) -> {
             if (!isServed.test(name.slot())) {
                 for (var subscriber : subscribers) {
                     subscriber.scheduleCheck(() -> unsubscribeFromLostSlots(subscriber));
@@ -423,19 +426,19 @@ public final class Channels {
 
     private void unsubscribeFromLostSlots(Subscriber subscriber) {
         for (var name : List.copyOf(subscriber.namesOf(Kind.SHARD_CHANNEL))) {
-            if (!servedSlots.test(name.slot())) {
-                endShardChannel(subscriber, name);
+            if (!isSlotServed.test(name.slot())) {
+                endShardSubscription(subscriber, name);
             }
         }
     }
 
-    private void endShardChannel(Subscriber subscriber, Name name) {
+    private void endShardSubscription(Subscriber subscriber, Name name) {
         var session = subscriber.session();
         unsubscribe(session, Kind.SHARD_CHANNEL, name);
         var message = new RespWriter(ByteBufAllocator.DEFAULT);
         message.setProtocol(session.reply().protocol());
         message.push(3);
-        message.bulk(Kind.SHARD_CHANNEL.unsubscribed);
+        message.bulk(Kind.SHARD_CHANNEL.unsubscribeWord);
         message.bulk(name.bytes());
         message.integer(session.subscriptions().shardChannelCount());
         session.connection().push(Objects.requireNonNull(message.takeBuffer()));
@@ -451,7 +454,7 @@ public final class Channels {
     public Set<Session> unauthorizedSubscribers(Permission permission) {
         var found = new HashSet<Session>();
         for (var kind : Kind.values()) {
-            listeners(kind).forEach((name, subscribers) -> {
+            subscribersByName(kind).forEach((name, subscribers) -> {
                 try (var buffer = new NameBuffer()) {
                     var bytes = buffer.of(name);
                     for (var subscriber : subscribers) {
@@ -466,10 +469,10 @@ public final class Channels {
     }
 
     /// The channels that have subscribers, not counting pattern subscriptions.
-    List<Name> active(Kind kind, @Nullable NamePattern pattern) {
+    List<Name> activeChannels(Kind kind, @Nullable NamePattern pattern) {
         var found = new ArrayList<Name>();
         try (var buffer = new NameBuffer()) {
-            for (var name : listeners(kind).keySet()) {
+            for (var name : subscribersByName(kind).keySet()) {
                 if (pattern == null || pattern.matches(buffer.of(name))) {
                     found.add(name);
                 }
@@ -479,28 +482,29 @@ public final class Channels {
     }
 
     /// The number of subscribers of the channel, not counting pattern subscriptions.
-    int count(Kind kind, Name name) {
-        var found = listeners(kind).get(name);
+    int subscriberCount(Kind kind, Name name) {
+        var found = subscribersByName(kind).get(name);
         return found == null ? 0 : found.size();
     }
 
     /// Whether there are any subscriptions.
-    boolean hasListeners() {
-        return !listeners(Kind.CHANNEL).isEmpty() || !listeners(Kind.PATTERN).isEmpty();
+    boolean hasSubscribers() {
+        return !subscribersByName(Kind.CHANNEL).isEmpty()
+                || !subscribersByName(Kind.PATTERN).isEmpty();
     }
 
     /// The number of channels that have subscribers, not counting pattern subscriptions.
     public int channelCount() {
-        return listeners(Kind.CHANNEL).size();
+        return subscribersByName(Kind.CHANNEL).size();
     }
 
     /// The number of patterns that have subscribers.
     public int patternCount() {
-        return listeners(Kind.PATTERN).size();
+        return subscribersByName(Kind.PATTERN).size();
     }
 
     /// The number of shard channels that have subscribers.
     public int shardChannelCount() {
-        return listeners(Kind.SHARD_CHANNEL).size();
+        return subscribersByName(Kind.SHARD_CHANNEL).size();
     }
 }

@@ -11,15 +11,15 @@ import java.util.concurrent.TimeUnit;
 /// subscribers, and the messages that were published after them. Safe for any thread.
 final class DeliveryQueue {
     private static final long BYTES_MAX = HeapBudget.CLIENTS.bytesMax() / 8;
-    private static final long BEHIND_BYTES = Math.min(256 << 10, BYTES_MAX / 4);
+    private static final long BACK_PRESSURE_BYTES = Math.min(256 << 10, BYTES_MAX / 4);
 
     /// The approximate heap memory of a queued message, without its bytes.
     private static final int MESSAGE_HEAP_BYTES = 200;
 
-    private final HeapAccount heap = HeapBudget.CLIENTS.openAccount();
+    private final HeapAccount heapAccount = HeapBudget.CLIENTS.openAccount();
 
     /// Its thread ends when it is idle.
-    private final Executor thread = new ThreadPoolExecutor(
+    private final Executor deliveryExecutor = new ThreadPoolExecutor(
             0,
             1,
             1,
@@ -29,17 +29,17 @@ final class DeliveryQueue {
 
     /// Whether all messages have been delivered.
     boolean isEmpty() {
-        return heap.usedBytes() == 0;
+        return heapAccount.usedBytes() == 0;
     }
 
     /// Whether so many messages wait that the sources of further ones should pause.
     boolean isBehind() {
-        return heap.usedBytes() > BEHIND_BYTES;
+        return heapAccount.usedBytes() > BACK_PRESSURE_BYTES;
     }
 
     /// Whether [#add(long, Runnable)] may soon have to wait for a message of this size.
     boolean isNearlyFull(long bytes) {
-        return !isEmpty() && heap.usedBytes() + bytes > BYTES_MAX / 2;
+        return !isEmpty() && heapAccount.usedBytes() + bytes > BYTES_MAX / 2;
     }
 
     /// Runs a delivery after all earlier ones. Waits if the queue is full.
@@ -51,18 +51,18 @@ final class DeliveryQueue {
             delivery.run();
             return;
         }
-        thread.execute(() -> {
+        deliveryExecutor.execute(() -> {
             try {
                 delivery.run();
             } finally {
-                release(charged);
+                releaseRoom(charged);
             }
         });
     }
 
     /// Like [#add(long, Runnable)], but drops the delivery if it would fill more than half of the queue.
     synchronized void addOrDrop(long bytes, Runnable delivery) {
-        if (heap.usedBytes() + MESSAGE_HEAP_BYTES + bytes <= BYTES_MAX / 2) {
+        if (heapAccount.usedBytes() + MESSAGE_HEAP_BYTES + bytes <= BYTES_MAX / 2) {
             add(bytes, delivery);
         }
     }
@@ -70,7 +70,7 @@ final class DeliveryQueue {
     /// @return false if the message is too large even for the empty queue, or if the node is shutting down
     private synchronized boolean awaitRoom(long bytes) {
         try {
-            while (heap.usedBytes() + bytes > BYTES_MAX) {
+            while (heapAccount.usedBytes() + bytes > BYTES_MAX) {
                 if (isEmpty()) {
                     return false;
                 }
@@ -80,12 +80,12 @@ final class DeliveryQueue {
             Thread.currentThread().interrupt();
             return false;
         }
-        heap.charge(bytes);
+        heapAccount.charge(bytes);
         return true;
     }
 
-    private synchronized void release(long bytes) {
-        heap.release(bytes);
+    private synchronized void releaseRoom(long bytes) {
+        heapAccount.release(bytes);
         notifyAll();
     }
 }

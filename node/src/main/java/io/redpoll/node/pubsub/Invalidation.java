@@ -14,31 +14,36 @@ import java.util.List;
 /// It then arrives as a pub/sub message, no matter which channel the client subscribes to (tracking.c,
 /// sendTrackingMessage).
 final class Invalidation implements Mailbox.PushMessage {
-    private static final byte[] PUSH = ascii(">2\r\n$10\r\ninvalidate\r\n");
-    private static final byte[] MESSAGE = ascii("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n");
-    private static final byte[] NULL = ascii("_\r\n");
-    private static final byte[] NIL = ascii("$-1\r\n");
+    private static final byte[] RESP3_PUSH_HEADER = ascii(">2\r\n$10\r\ninvalidate\r\n");
+    private static final byte[] RESP2_MESSAGE_HEADER = ascii("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n");
+    private static final byte[] RESP3_NULL = ascii("_\r\n");
+    private static final byte[] RESP2_NIL = ascii("$-1\r\n");
 
     /// Replaces any number of invalidations if too many are queued: it says that all keys may have changed. It is also
     /// delivered to a client that is the target of a redirection.
-    static final Invalidation OF_MANY = ofAll().redirected();
+    static final Invalidation ALL_KEYS_ON_OVERFLOW = ofAllKeys().asRedirected();
 
-    private final byte[] inResp3;
-    private final byte[] inResp2;
-    private final byte[] keys;
-    private final Mailbox.SharedBytes shared;
-    private final boolean redirected;
+    private final byte[] resp3Header;
+    private final byte[] resp2Header;
+    private final byte[] encodedKeys;
+    private final Mailbox.SharedBytes sharedBytes;
+    private final boolean isRedirected;
 
-    private Invalidation(byte[] inResp3, byte[] inResp2, byte[] keys) {
-        this(inResp3, inResp2, keys, new Mailbox.SharedBytes(keys.length), false);
+    private Invalidation(byte[] resp3Header, byte[] resp2Header, byte[] encodedKeys) {
+        this(resp3Header, resp2Header, encodedKeys, new Mailbox.SharedBytes(encodedKeys.length), false);
     }
 
-    private Invalidation(byte[] inResp3, byte[] inResp2, byte[] keys, Mailbox.SharedBytes shared, boolean redirected) {
-        this.shared = shared;
-        this.inResp3 = inResp3;
-        this.inResp2 = inResp2;
-        this.keys = keys;
-        this.redirected = redirected;
+    private Invalidation(
+            byte[] resp3Header,
+            byte[] resp2Header,
+            byte[] encodedKeys,
+            Mailbox.SharedBytes sharedBytes,
+            boolean isRedirected) {
+        this.sharedBytes = sharedBytes;
+        this.resp3Header = resp3Header;
+        this.resp2Header = resp2Header;
+        this.encodedKeys = encodedKeys;
+        this.isRedirected = isRedirected;
     }
 
     /// For these keys.
@@ -51,7 +56,7 @@ final class Invalidation implements Mailbox.PushMessage {
             body.write('\r');
             body.write('\n');
         }
-        return new Invalidation(PUSH, MESSAGE, body.toByteArray());
+        return new Invalidation(RESP3_PUSH_HEADER, RESP2_MESSAGE_HEADER, body.toByteArray());
     }
 
     /// For this key.
@@ -60,8 +65,8 @@ final class Invalidation implements Mailbox.PushMessage {
     }
 
     /// For all keys.
-    static Invalidation ofAll() {
-        return new Invalidation(PUSH, MESSAGE, new byte[0]);
+    static Invalidation ofAllKeys() {
+        return new Invalidation(RESP3_PUSH_HEADER, RESP2_MESSAGE_HEADER, new byte[0]);
     }
 
     /// For a session whose redirection target has disconnected.
@@ -70,28 +75,28 @@ final class Invalidation implements Mailbox.PushMessage {
     }
 
     /// The same message for a session that receives it on behalf of another.
-    Invalidation redirected() {
-        return new Invalidation(inResp3, inResp2, keys, shared, true);
+    Invalidation asRedirected() {
+        return new Invalidation(resp3Header, resp2Header, encodedKeys, sharedBytes, true);
     }
 
     @Override
     public int bytes() {
-        return inResp2.length + keys.length;
+        return resp2Header.length + encodedKeys.length;
     }
 
     @Override
     public Mailbox.SharedBytes sharedBytes() {
-        return shared;
+        return sharedBytes;
     }
 
     @Override
     public void writeTo(ByteBuf out, Session to) {
         if (to.reply().protocol() >= 3) {
-            out.writeBytes(inResp3);
-            out.writeBytes(keys.length == 0 ? NULL : keys);
-        } else if (redirected && to.subscriptions().isSubscriber()) {
-            out.writeBytes(inResp2);
-            out.writeBytes(keys.length == 0 ? NIL : keys);
+            out.writeBytes(resp3Header);
+            out.writeBytes(encodedKeys.length == 0 ? RESP3_NULL : encodedKeys);
+        } else if (isRedirected && to.subscriptions().isSubscriber()) {
+            out.writeBytes(resp2Header);
+            out.writeBytes(encodedKeys.length == 0 ? RESP2_NIL : encodedKeys);
         }
     }
 

@@ -41,37 +41,37 @@ public final class Invalidator {
     private static final int NAME_HEAP_BYTES = 64;
 
     private final Tracking tracking;
-    private final HeapAccount heap = HeapBudget.COMMANDS.openAccount();
-    private final TrackingTable.Ids ids = new TrackingTable.Ids();
-    private final KeyPositions positions = new KeyPositions();
-    private List<Invalidation> ownMessages = new ArrayList<>();
+    private final HeapAccount heapAccount = HeapBudget.COMMANDS.openAccount();
+    private final TrackingTable.Ids removedReaderIds = new TrackingTable.Ids();
+    private final KeyPositions keyPositions = new KeyPositions();
+    private List<Invalidation> currentSessionMessages = new ArrayList<>();
 
     /// The messages for the blocked session that is being served. Above [#UNCHARGED_BYTES_MAX], a single invalidation
     /// of all keys replaces them.
     private final List<Invalidation> heldMessages = new ArrayList<>();
 
     private long heldBytes;
-    private @Nullable Session served;
+    private @Nullable Session servedBlockedSession;
 
     /// Keys changed since the last [#endBatch()], each with the session that changed it last; for changes without a
     /// session, with this thread's own marker.
     private final TreeMap<byte[], Object> changedKeys = new TreeMap<>(Arrays::compareUnsigned);
 
     /// The sessions and markers that are values in `changedKeys`. May also contain some that were overwritten there.
-    private final Set<Object> writers = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Set<Object> writingSessions = Collections.newSetFromMap(new IdentityHashMap<>());
 
     /// The size of the messages about the keys in `changedKeys`. If it exceeds [#NAMES_BYTES_MAX], the names are
     /// dropped.
-    private long changedBytes;
+    private long broadcastBytes;
 
     /// The size of the invalidations for the current session since its last reply. If it exceeds
     /// [#NAMES_BYTES_MAX], a single invalidation of all keys replaces them.
-    private long ownBytes;
+    private long currentSessionBytes;
 
-    private @Nullable Session current;
+    private @Nullable Session currentSession;
 
     /// The client's own session. It differs from `current` if the commands run on another thread.
-    private @Nullable Session writer;
+    private @Nullable Session writingSession;
 
     private boolean isReplying;
 
@@ -81,8 +81,8 @@ public final class Invalidator {
 
     /// Called before a batch of this client's commands, on its event loop.
     public void beginBatch(Session session) {
-        current = session;
-        writer = session.delegation().client();
+        currentSession = session;
+        writingSession = session.delegation().client();
     }
 
     /// Called before a command of the session. Messages to the session wait for [#endCommand()].
@@ -93,53 +93,53 @@ public final class Invalidator {
     /// Called when the session's command has replied.
     public void endCommand() {
         isReplying = false;
-        var session = current;
-        if (!ownMessages.isEmpty() && session != null) {
-            ownMessages.forEach(message -> write(message, session));
-            ownMessages = new ArrayList<>();
+        var session = currentSession;
+        if (!currentSessionMessages.isEmpty() && session != null) {
+            currentSessionMessages.forEach(message -> write(message, session));
+            currentSessionMessages = new ArrayList<>();
         }
-        ownBytes = 0;
+        currentSessionBytes = 0;
     }
 
-    /// Called before a blocked session is served. Messages to it wait for [#release()].
-    public void hold(Session blocked) {
-        served = blocked.delegation().client();
+    /// Called before a blocked session is served. Messages to it wait for [#releaseHeldMessages()].
+    public void holdMessagesFor(Session blocked) {
+        servedBlockedSession = blocked.delegation().client();
     }
 
     /// Called when the blocked session has its reply.
-    public void release() {
-        var to = Objects.requireNonNull(served);
+    public void releaseHeldMessages() {
+        var to = Objects.requireNonNull(servedBlockedSession);
         for (var message : heldMessages) {
-            to.mailbox().putOrSummarize(message, Invalidation.OF_MANY);
+            to.mailbox().putOrSummarize(message, Invalidation.ALL_KEYS_ON_OVERFLOW);
         }
         heldMessages.clear();
         heldBytes = 0;
-        served = null;
+        servedBlockedSession = null;
     }
 
     /// Whether [#endBatch()] has something to send.
     public boolean hasBroadcasts() {
-        return changedBytes > 0;
+        return broadcastBytes > 0;
     }
 
     /// Called after each batch of commands, and after each step of a background task that changes keys.
     public void endBatch() {
-        if (changedBytes > NAMES_BYTES_MAX) {
-            broadcastAll();
+        if (broadcastBytes > NAMES_BYTES_MAX) {
+            broadcastAllKeysInvalid();
         } else if (!changedKeys.isEmpty()) {
-            broadcast();
+            broadcastChangedKeys();
         }
         changedKeys.clear();
-        if (!writers.isEmpty()) {
-            writers.clear(); // which is slower than the check
+        if (!writingSessions.isEmpty()) {
+            writingSessions.clear(); // which is slower than the check
         }
-        if (heap.usedBytes() > 0) {
-            heap.release(heap.usedBytes());
+        if (heapAccount.usedBytes() > 0) {
+            heapAccount.release(heapAccount.usedBytes());
         }
-        changedBytes = 0;
-        ownBytes = 0;
-        current = null;
-        writer = null;
+        broadcastBytes = 0;
+        currentSessionBytes = 0;
+        currentSession = null;
+        writingSession = null;
     }
 
     private static void write(Invalidation message, Session to) {
@@ -153,54 +153,58 @@ public final class Invalidator {
 
     /// Notes that a session has read a call's keys, if the session [remembers][Session#tracksReadKeys()] what it
     /// reads. The keys are locked.
-    public void remember(Call call, Session reader) {
+    public void trackReadKeys(Call call, Session reader) {
         var command = call.command();
         if (!command.hasKeys()) {
             return;
         }
         long id = reader.delegation().client().id();
-        command.findKeys(call, positions);
-        for (int i = 0; i < positions.count(); i++) {
-            tracking.table().add(call.at(positions.positionOf(i)), id);
-            shrink(EVICTIONS_PER_KEY_MAX);
+        command.findKeys(call, keyPositions);
+        for (int i = 0; i < keyPositions.count(); i++) {
+            tracking.table().add(call.at(keyPositions.positionOf(i)), id);
+            evictIfOverfull(EVICTIONS_PER_KEY_MAX);
         }
     }
 
     /// Removes keys from the table if it has too many.
-    void shrink(int evictionsMax) {
+    void evictIfOverfull(int evictionsMax) {
         for (int i = 0; i < evictionsMax && tracking.isOverfull(); i++) {
-            if (!tracking.table().removeAny(ids)) {
+            if (!tracking.table().removeRandomKey(removedReaderIds)) {
                 return;
             }
-            notifyReaders(ids.key == null ? Invalidation.ofAll() : Invalidation.of(ids.key), null);
+            notifyReaders(
+                    removedReaderIds.evictedKey == null
+                            ? Invalidation.ofAllKeys()
+                            : Invalidation.of(removedReaderIds.evictedKey),
+                    null);
         }
     }
 
     /// Called when a key was changed, under its slot's lock.
-    public void changed(Slice key) {
+    public void onKeyChanged(Slice key) {
         if (key.length() > Slice.TEXT_BYTES_MAX) {
-            longKeyChanged(key);
+            onLongKeyChanged(key);
             return;
         }
-        if (tracking.prefixCount() > 0 && changedBytes <= NAMES_BYTES_MAX) {
+        if (tracking.prefixCount() > 0 && broadcastBytes <= NAMES_BYTES_MAX) {
             noteForBroadcast(key);
         }
-        if (tracking.table().remove(key, ids)) {
-            notifyReaders(Invalidation.of(key.toBytes()), writer);
+        if (tracking.table().remove(key, removedReaderIds)) {
+            notifyReaders(Invalidation.of(key.toBytes()), writingSession);
         }
     }
 
     /// Handles the change of a key with a very long name. The name may be as large as the heap, so it is not sent:
     /// clients that may have cached the key are told to drop all keys instead.
-    private void longKeyChanged(Slice key) {
-        if (tracking.table().remove(key, ids)) {
-            notifyReaders(Invalidation.ofAll(), writer);
+    private void onLongKeyChanged(Slice key) {
+        if (tracking.table().remove(key, removedReaderIds)) {
+            notifyReaders(Invalidation.ofAllKeys(), writingSession);
         }
-        tracking.prefixes().forEachOf(key, prefix -> {
+        tracking.prefixes().forEachMatching(key, prefix -> {
             for (var tracker : prefix.sessions()) {
                 var mode = tracker.subscriptions().tracking();
-                if (mode != null && !(mode.isNoLoop() && tracker == writer)) {
-                    notifyTracker(tracker, mode, Invalidation.ofAll());
+                if (mode != null && !(mode.isNoLoop() && tracker == writingSession)) {
+                    notifyTracker(tracker, mode, Invalidation.ofAllKeys());
                 }
             }
         });
@@ -209,15 +213,15 @@ public final class Invalidator {
     /// Records a changed key for the broadcast at the end of the batch. Its size counts once for each matching prefix,
     /// because each prefix gets its own message.
     private void noteForBroadcast(Slice key) {
-        int messages = tracking.prefixes().forEachOf(key, _ -> {});
+        int messages = tracking.prefixes().forEachMatching(key, _ -> {});
         if (messages == 0) {
             return;
         }
-        Object by = writer == null ? this : writer;
-        writers.add(by);
+        Object by = writingSession == null ? this : writingSession;
+        writingSessions.add(by);
         if (changedKeys.put(key.toBytes(), by) == null) {
-            changedBytes = charge(changedBytes + (long) messages * (key.length() + NAME_HEAP_BYTES));
-            if (changedBytes > NAMES_BYTES_MAX) {
+            broadcastBytes = chargeHeapForNames(broadcastBytes + (long) messages * (key.length() + NAME_HEAP_BYTES));
+            if (broadcastBytes > NAMES_BYTES_MAX) {
                 changedKeys.clear();
             }
         }
@@ -226,17 +230,17 @@ public final class Invalidator {
     /// Charges the heap for names of this total size, until the end of the batch.
     ///
     /// @return the size, or more than [#NAMES_BYTES_MAX] if the heap has no room
-    private long charge(long bytes) {
+    private long chargeHeapForNames(long bytes) {
         if (bytes <= UNCHARGED_BYTES_MAX || bytes > NAMES_BYTES_MAX) {
             return bytes;
         }
-        long missingBytes = COPIES_OF_NAMES * bytes - heap.usedBytes();
-        return missingBytes <= 0 || heap.tryCharge(missingBytes) ? bytes : NAMES_BYTES_MAX + 1;
+        long missingBytes = COPIES_OF_NAMES * bytes - heapAccount.usedBytes();
+        return missingBytes <= 0 || heapAccount.tryCharge(missingBytes) ? bytes : NAMES_BYTES_MAX + 1;
     }
 
     private void notifyReaders(Invalidation message, @Nullable Session writer) {
-        for (int i = 0; i < ids.count; i++) {
-            var tracker = tracking.sessions().find(ids.ids[i]);
+        for (int i = 0; i < removedReaderIds.count; i++) {
+            var tracker = tracking.sessions().find(removedReaderIds.ids[i]);
             var mode = tracker == null ? null : tracker.subscriptions().tracking();
             if (tracker != null && mode != null && !mode.isBroadcast() && !(mode.isNoLoop() && tracker == writer)) {
                 notifyTracker(tracker, mode, message);
@@ -246,25 +250,25 @@ public final class Invalidator {
 
     /// Called when a database was emptied, or all data replaced.
     public void invalidateAll() {
-        tracking.clear();
-        for (var tracker : tracking.trackers()) {
+        tracking.clearTable();
+        for (var tracker : tracking.trackingSessions()) {
             var mode = tracker.subscriptions().tracking();
             if (mode != null) {
-                notifyTracker(tracker, mode, Invalidation.ofAll());
+                notifyTracker(tracker, mode, Invalidation.ofAllKeys());
             }
         }
     }
 
-    private void broadcastAll() {
-        for (var tracker : tracking.trackers()) {
+    private void broadcastAllKeysInvalid() {
+        for (var tracker : tracking.trackingSessions()) {
             var mode = tracker.subscriptions().tracking();
             if (mode != null && mode.isBroadcast()) {
-                notifyTracker(tracker, mode, Invalidation.ofAll());
+                notifyTracker(tracker, mode, Invalidation.ofAllKeys());
             }
         }
     }
 
-    private void broadcast() {
+    private void broadcastChangedKeys() {
         for (var prefix : tracking.prefixes().all()) {
             var keys = new ArrayList<byte[]>();
             for (var key : changedKeys.tailMap(prefix.bytes()).keySet()) {
@@ -287,7 +291,7 @@ public final class Invalidator {
         if (mode == null) {
             return;
         }
-        if (!mode.isNoLoop() || !writers.contains(tracker)) {
+        if (!mode.isNoLoop() || !writingSessions.contains(tracker)) {
             notifyTracker(tracker, mode, fullMessage);
             return;
         }
@@ -308,40 +312,40 @@ public final class Invalidator {
             mode.markRedirectBroken();
             send(tracker, Invalidation.brokenRedirect(mode.redirectClientId()));
         } else {
-            send(other, message.redirected());
+            send(other, message.asRedirected());
         }
     }
 
     private void send(Session to, Invalidation message) {
-        if (to != current && to == served) {
-            keepHeld(message);
-        } else if (to != current) {
-            to.mailbox().putOrSummarize(message, Invalidation.OF_MANY);
+        if (to != currentSession && to == servedBlockedSession) {
+            holdForBlockedSession(message);
+        } else if (to != currentSession) {
+            to.mailbox().putOrSummarize(message, Invalidation.ALL_KEYS_ON_OVERFLOW);
         } else if (isReplying) {
-            keepOwn(message);
-        } else if (ownBytes <= NAMES_BYTES_MAX) {
-            ownBytes += message.bytes() + NAME_HEAP_BYTES;
-            write(ownBytes <= NAMES_BYTES_MAX ? message : Invalidation.OF_MANY, to);
+            holdUntilCommandEnds(message);
+        } else if (currentSessionBytes <= NAMES_BYTES_MAX) {
+            currentSessionBytes += message.bytes() + NAME_HEAP_BYTES;
+            write(currentSessionBytes <= NAMES_BYTES_MAX ? message : Invalidation.ALL_KEYS_ON_OVERFLOW, to);
         }
     }
 
-    private void keepHeld(Invalidation message) {
+    private void holdForBlockedSession(Invalidation message) {
         heldBytes += message.bytes() + NAME_HEAP_BYTES;
         if (heldBytes <= UNCHARGED_BYTES_MAX) {
             heldMessages.add(message);
         } else {
             heldMessages.clear();
-            heldMessages.add(Invalidation.OF_MANY);
+            heldMessages.add(Invalidation.ALL_KEYS_ON_OVERFLOW);
         }
     }
 
-    private void keepOwn(Invalidation message) {
-        ownBytes = charge(ownBytes + message.bytes() + NAME_HEAP_BYTES);
-        if (ownBytes <= NAMES_BYTES_MAX) {
-            ownMessages.add(message);
+    private void holdUntilCommandEnds(Invalidation message) {
+        currentSessionBytes = chargeHeapForNames(currentSessionBytes + message.bytes() + NAME_HEAP_BYTES);
+        if (currentSessionBytes <= NAMES_BYTES_MAX) {
+            currentSessionMessages.add(message);
         } else {
-            ownMessages.clear();
-            ownMessages.add(Invalidation.OF_MANY);
+            currentSessionMessages.clear();
+            currentSessionMessages.add(Invalidation.ALL_KEYS_ON_OVERFLOW);
         }
     }
 }

@@ -6,13 +6,13 @@ enum Kind {
     PATTERN("psubscribe", "punsubscribe", "pmessage"),
     SHARD_CHANNEL("ssubscribe", "sunsubscribe", "smessage");
 
-    final String subscribed;
-    final String unsubscribed;
-    final String message;
+    final String subscribeWord;
+    final String unsubscribeWord;
+    final String messageWord;
 
-    Kind(String subscribed, String unsubscribed, String message) {
-        this.subscribed = subscribed;
-        this.unsubscribed = unsubscribed;
-        this.message = message;
+    Kind(String subscribeWord, String unsubscribeWord, String messageWord) {
+        this.subscribeWord = subscribeWord;
+        this.unsubscribeWord = unsubscribeWord;
+        this.messageWord = messageWord;
     }
 }

@@ -13,30 +13,31 @@ final class Message {
     private static final byte[] LINE_END = {'\r', '\n'};
 
     /// For each kind, the bytes before the names. The first byte is left out, because the two protocols differ in it.
-    private static final byte[][] STARTS = Stream.of(Kind.values())
-            .map(kind -> (kind == Kind.PATTERN ? 4 : 3) + "\r\n$" + kind.message.length() + "\r\n" + kind.message)
+    private static final byte[][] PREFIX_BY_KIND = Stream.of(Kind.values())
+            .map(kind ->
+                    (kind == Kind.PATTERN ? 4 : 3) + "\r\n$" + kind.messageWord.length() + "\r\n" + kind.messageWord)
             .map(start -> ascii(start + "\r\n"))
             .toArray(byte[][]::new);
 
     /// The channel's name and the payload's length.
-    private final byte[] head;
+    private final byte[] channelHeader;
 
     private final byte[] payload;
-    private final Mailbox.SharedBytes shared;
+    private final Mailbox.SharedBytes sharedBytes;
 
     /// @param payload must not be changed any more
     Message(Name channel, byte[] payload) {
         var out = new ByteArrayOutputStream(channel.bytes().length + 32);
-        out.writeBytes(length(channel.bytes()));
+        out.writeBytes(bulkLengthLine(channel.bytes()));
         out.writeBytes(channel.bytes());
         out.writeBytes(LINE_END);
-        out.writeBytes(length(payload));
-        this.head = out.toByteArray();
+        out.writeBytes(bulkLengthLine(payload));
+        this.channelHeader = out.toByteArray();
         this.payload = payload;
-        this.shared = new Mailbox.SharedBytes(2L * head.length + payload.length);
+        this.sharedBytes = new Mailbox.SharedBytes(2L * channelHeader.length + payload.length);
     }
 
-    private static byte[] length(byte[] bulk) {
+    private static byte[] bulkLengthLine(byte[] bulk) {
         return ascii("$" + bulk.length + "\r\n");
     }
 
@@ -44,23 +45,23 @@ final class Message {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    Mailbox.SharedBytes shared() {
-        return shared;
+    Mailbox.SharedBytes sharedBytes() {
+        return sharedBytes;
     }
 
     /// The size in RESP, without a pattern.
-    int bytes(Kind kind) {
-        return 1 + STARTS[kind.ordinal()].length + head.length + payload.length + LINE_END.length;
+    int encodedBytes(Kind kind) {
+        return 1 + PREFIX_BY_KIND[kind.ordinal()].length + channelHeader.length + payload.length + LINE_END.length;
     }
 
     /// @param subscribed the channel or pattern of the subscription
     void writeTo(ByteBuf out, int protocol, Kind kind, Name subscribed) {
-        out.writeByte(protocol >= 3 ? '>' : '*').writeBytes(STARTS[kind.ordinal()]);
+        out.writeByte(protocol >= 3 ? '>' : '*').writeBytes(PREFIX_BY_KIND[kind.ordinal()]);
         if (kind == Kind.PATTERN) {
-            out.writeBytes(length(subscribed.bytes()))
+            out.writeBytes(bulkLengthLine(subscribed.bytes()))
                     .writeBytes(subscribed.bytes())
                     .writeBytes(LINE_END);
         }
-        out.writeBytes(head).writeBytes(payload).writeBytes(LINE_END);
+        out.writeBytes(channelHeader).writeBytes(payload).writeBytes(LINE_END);
     }
 }

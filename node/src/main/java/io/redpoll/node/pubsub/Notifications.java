@@ -8,22 +8,22 @@ import io.redpoll.node.store.Event;
 /// Keyspace notifications: which events are published, as `notify-keyspace-events` says. Safe for any thread.
 public final class Notifications {
     private final Channels channels;
-    private volatile EventClasses classes = EventClasses.NONE;
-    private volatile boolean on;
+    private volatile EventClasses enabledClasses = EventClasses.NONE;
+    private volatile boolean isOn;
 
     public Notifications(Channels channels) {
         this.channels = channels;
     }
 
     /// Sets the classes of events that are published.
-    public void publish(EventClasses chosen) {
-        classes = chosen;
-        on = chosen.has(EventClass.KEYSPACE) || chosen.has(EventClass.KEYEVENT);
+    public void setEnabledClasses(EventClasses chosen) {
+        enabledClasses = chosen;
+        isOn = chosen.has(EventClass.KEYSPACE) || chosen.has(EventClass.KEYEVENT);
     }
 
     /// Whether any event may be published.
     public boolean isOn() {
-        return on;
+        return isOn;
     }
 
     /// Estimates the work of comparing all patterns with the channels to which a command publishes, itself or by the
@@ -31,18 +31,18 @@ public final class Notifications {
     /// key on.
     public long matchingSteps(Call call) {
         var command = call.command();
-        if (channels.patternCount() == 0 && channels.eventSubscriptions() == 0) {
+        if (channels.patternCount() == 0 && channels.eventSubscriptionCount() == 0) {
             return 0;
         }
         if (command.originalName().equals("publish")) {
-            return channels.matchingSteps(call.at(1)) + channels.waitingSteps(call.argumentBytesFrom(1));
+            return channels.matchingSteps(call.at(1)) + channels.queueWaitSteps(call.argumentBytesFrom(1));
         }
         long steps = 0;
-        if (on && command.hasKeys() && (command.isWrite || wants(Event.KEYMISS))) {
-            steps = channels.waitingSteps(0);
+        if (isOn && command.hasKeys() && (command.isWrite || shouldPublish(Event.KEYMISS))) {
+            steps = channels.queueWaitSteps(0);
             var keys = call.keyPositions();
             command.findKeys(call, keys);
-            steps += Math.max(0, keys.count() - 1L) * channels.eventSubscriptions();
+            steps += Math.max(0, keys.count() - 1L) * channels.eventSubscriptionCount();
             for (int i = 0; i < keys.count(); i++) {
                 steps += channels.matchingSteps(call.at(keys.positionOf(i)));
             }
@@ -52,18 +52,18 @@ public final class Notifications {
 
     /// Whether so many events wait to be compared with patterns that expiry, eviction and blocking commands must
     /// pause.
-    public boolean isBehind() {
-        return channels.isBehind();
+    public boolean isDeliveryBehind() {
+        return channels.isDeliveryBehind();
     }
 
     /// Whether the event must be published, and there may be subscribers.
-    boolean wants(Event event) {
-        return classes.publishes(event.eventClass) && event != Event.UNPUBLISHED && channels.hasListeners();
+    boolean shouldPublish(Event event) {
+        return enabledClasses.publishes(event.eventClass) && event != Event.UNPUBLISHED && channels.hasSubscribers();
     }
 
     /// Whether events are published on this kind of channel, such as keyspace or keyevent.
-    boolean wants(EventClass channel) {
-        return classes.has(channel);
+    boolean isClassEnabled(EventClass channel) {
+        return enabledClasses.has(channel);
     }
 
     Channels channels() {

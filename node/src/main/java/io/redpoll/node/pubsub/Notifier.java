@@ -16,11 +16,11 @@ import java.util.Objects;
 /// Called under the key's slot lock, so that the events of a key are in order, whichever threads cause them. A client
 /// that reads the key after a message finds the state after the command.
 public final class Notifier {
-    private static final Map<Event, Slice> WORDS = new EnumMap<>(Event.class);
+    private static final Map<Event, Slice> EVENT_NAMES = new EnumMap<>(Event.class);
 
     static {
         for (var event : Event.values()) {
-            WORDS.put(event, Slice.of(event.wireName));
+            EVENT_NAMES.put(event, Slice.of(event.wireName));
         }
     }
 
@@ -29,7 +29,7 @@ public final class Notifier {
     private static final int KEY_BYTES_MAX = Slice.TEXT_BYTES_MAX - 64;
 
     private final Notifications notifications;
-    private final RespWriter name = new RespWriter(ByteBufAllocator.DEFAULT);
+    private final RespWriter channelNameBuffer = new RespWriter(ByteBufAllocator.DEFAULT);
     private final Slice channel = new Slice();
 
     public Notifier(Notifications notifications) {
@@ -38,27 +38,27 @@ public final class Notifier {
 
     /// Publishes a keyspace event, if its kind is enabled.
     ///
-    /// @param isExpected whether the command has announced [the work][Notifications#matchingSteps], and so has
-    ///     left the event loop if there are many patterns
-    public void tell(int database, Slice key, Event event, boolean isExpected) {
-        if (!notifications.wants(event) || key.length() > KEY_BYTES_MAX) {
+    /// @param isWorkAnnounced whether the command has announced [the work][Notifications#matchingSteps], and so
+    ///     has left the event loop if there are many patterns
+    public void publishEvent(int database, Slice key, Event event, boolean isWorkAnnounced) {
+        if (!notifications.shouldPublish(event) || key.length() > KEY_BYTES_MAX) {
             return;
         }
-        var word = Objects.requireNonNull(WORDS.get(event));
-        if (notifications.wants(EventClass.KEYSPACE)) {
-            publish("__keyspace@", database, key, word, isExpected);
+        var word = Objects.requireNonNull(EVENT_NAMES.get(event));
+        if (notifications.isClassEnabled(EventClass.KEYSPACE)) {
+            publish("__keyspace@", database, key, word, isWorkAnnounced);
         }
-        if (notifications.wants(EventClass.KEYEVENT)) {
-            publish("__keyevent@", database, word, key, isExpected);
+        if (notifications.isClassEnabled(EventClass.KEYEVENT)) {
+            publish("__keyevent@", database, word, key, isWorkAnnounced);
         }
     }
 
-    private void publish(String prefix, int database, Slice suffix, Slice message, boolean isExpected) {
-        name.truncate(0);
-        name.rawBytes((prefix + database + "__:").getBytes(StandardCharsets.US_ASCII));
-        name.raw(suffix.address(), suffix.length());
-        channel.point(name.address(), name.size());
-        if (isExpected) {
+    private void publish(String prefix, int database, Slice suffix, Slice message, boolean isWorkAnnounced) {
+        channelNameBuffer.truncate(0);
+        channelNameBuffer.rawBytes((prefix + database + "__:").getBytes(StandardCharsets.US_ASCII));
+        channelNameBuffer.raw(suffix.address(), suffix.length());
+        channel.point(channelNameBuffer.address(), channelNameBuffer.size());
+        if (isWorkAnnounced) {
             notifications.channels().publish(channel, message);
         } else {
             notifications.channels().publishWithoutWaiting(channel, message);
@@ -67,6 +67,6 @@ public final class Notifier {
 
     /// Frees the buffer for the names of channels.
     public void release() {
-        name.release();
+        channelNameBuffer.release();
     }
 }

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// A prefix of keys, with the sessions that want to be notified of all keys that begin with it.
 final class Prefix {
     /// More bytes are compared in bulk, which may allocate.
-    private static final int SINGLE_BYTES_MAX = 64;
+    private static final int BYTEWISE_COMPARE_MAX = 64;
 
     private final byte[] bytes;
     private final Set<Session> sessions = new ShrinkingSet<>(ConcurrentHashMap::newKeySet);
@@ -32,15 +32,20 @@ final class Prefix {
 
     /// The number of leading bytes that the key and this prefix have in common.
     ///
-    /// @param known the number of leading bytes that are already known to be equal
-    int commonLength(Slice key, int known) {
+    /// @param knownEqualBytes the number of leading bytes that are already known to be equal
+    int commonLength(Slice key, int knownEqualBytes) {
         int most = Math.min(key.length(), bytes.length);
-        if (most - known > SINGLE_BYTES_MAX) {
+        if (most - knownEqualBytes > BYTEWISE_COMPARE_MAX) {
             long at = MemorySegment.mismatch(
-                    Memory.segment(key.address(), most), known, most, MemorySegment.ofArray(bytes), known, most);
-            return at < 0 ? most : known + (int) at;
+                    Memory.segment(key.address(), most),
+                    knownEqualBytes,
+                    most,
+                    MemorySegment.ofArray(bytes),
+                    knownEqualBytes,
+                    most);
+            return at < 0 ? most : knownEqualBytes + (int) at;
         }
-        int same = known;
+        int same = knownEqualBytes;
         while (same < most && key.at(same) == bytes[same]) {
             same++;
         }

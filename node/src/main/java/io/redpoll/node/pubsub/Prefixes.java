@@ -18,46 +18,46 @@ final class Prefixes {
 
     private static final Comparator<Prefix> ORDER = Comparator.comparing(Prefix::bytes, Arrays::compareUnsigned);
 
-    private final List<Prefix> sorted;
+    private final List<Prefix> sortedPrefixes;
 
     /// How many bytes each prefix shares with the one before.
-    private final int[] shared;
+    private final int[] bytesSharedWithPrevious;
 
-    /// For each prefix, the index of the next one with a smaller value in [#shared].
-    private final int[] nextBranch;
+    /// For each prefix, the index of the next one with a smaller value in [#bytesSharedWithPrevious].
+    private final int[] nextBranchIndex;
 
-    private Prefixes(List<Prefix> sorted, int[] shared) {
-        this.sorted = sorted;
-        this.shared = shared;
-        nextBranch = new int[shared.length];
-        for (int i = shared.length - 1; i >= 0; i--) {
-            nextBranch[i] = skipSharing(i + 1, shared[i]);
+    private Prefixes(List<Prefix> sortedPrefixes, int[] bytesSharedWithPrevious) {
+        this.sortedPrefixes = sortedPrefixes;
+        this.bytesSharedWithPrevious = bytesSharedWithPrevious;
+        nextBranchIndex = new int[bytesSharedWithPrevious.length];
+        for (int i = bytesSharedWithPrevious.length - 1; i >= 0; i--) {
+            nextBranchIndex[i] = firstIndexSharingLess(i + 1, bytesSharedWithPrevious[i]);
         }
     }
 
     /// The first index from `start` on whose prefix shares fewer bytes than `count` with the one before.
-    private int skipSharing(int start, int count) {
+    private int firstIndexSharingLess(int start, int count) {
         int at = start;
-        while (at < shared.length && shared[at] >= count) {
-            at = nextBranch[at];
+        while (at < bytesSharedWithPrevious.length && bytesSharedWithPrevious[at] >= count) {
+            at = nextBranchIndex[at];
         }
         return at;
     }
 
     /// Adds a session to a prefix, and returns the prefixes with that one. Compares only a few of them, because
     /// they may be long.
-    Prefixes with(byte[] bytes, Session session) {
+    Prefixes withSessionAdded(byte[] bytes, Session session) {
         var added = new Prefix(bytes);
-        int found = Collections.binarySearch(sorted, added, ORDER);
-        (found < 0 ? added : sorted.get(found)).sessions().add(session);
+        int found = Collections.binarySearch(sortedPrefixes, added, ORDER);
+        (found < 0 ? added : sortedPrefixes.get(found)).sessions().add(session);
         if (found >= 0) {
             return this;
         }
         int at = -found - 1;
-        var next = new ArrayList<>(sorted);
+        var next = new ArrayList<>(sortedPrefixes);
         next.add(at, added);
-        var nextShared = Arrays.copyOf(shared, next.size());
-        System.arraycopy(shared, at, nextShared, at + 1, shared.length - at);
+        var nextShared = Arrays.copyOf(bytesSharedWithPrevious, next.size());
+        System.arraycopy(bytesSharedWithPrevious, at, nextShared, at + 1, bytesSharedWithPrevious.length - at);
         for (int i = Math.max(at, 1); i <= at + 1 && i < next.size(); i++) {
             nextShared[i] = Arrays.mismatch(next.get(i - 1).bytes(), next.get(i).bytes());
         }
@@ -65,14 +65,14 @@ final class Prefixes {
     }
 
     /// Removes a session from all prefixes, and returns those that still have one. Compares none of them.
-    Prefixes without(Session session) {
+    Prefixes withSessionRemoved(Session session) {
         var next = new ArrayList<Prefix>();
-        var nextShared = new int[shared.length];
+        var nextShared = new int[bytesSharedWithPrevious.length];
         int sharedWithLast = 0;
-        for (int i = 0; i < shared.length; i++) {
-            var prefix = sorted.get(i);
+        for (int i = 0; i < bytesSharedWithPrevious.length; i++) {
+            var prefix = sortedPrefixes.get(i);
             prefix.sessions().remove(session);
-            sharedWithLast = Math.min(sharedWithLast, shared[i]);
+            sharedWithLast = Math.min(sharedWithLast, bytesSharedWithPrevious[i]);
             if (!prefix.sessions().isEmpty()) {
                 nextShared[next.size()] = sharedWithLast;
                 next.add(prefix);
@@ -83,18 +83,20 @@ final class Prefixes {
     }
 
     List<Prefix> all() {
-        return sorted;
+        return sortedPrefixes;
     }
 
     /// Calls the action for each prefix that the key begins with.
     ///
     /// @return the number of matching prefixes
-    int forEachOf(Slice key, Consumer<Prefix> action) {
+    int forEachMatching(Slice key, Consumer<Prefix> action) {
         int found = 0;
         int same = 0;
         // A skipped prefix differs from the key at the same byte as the one before.
-        for (int i = 0; i < shared.length && shared[i] == same; i = skipSharing(i + 1, same + 1)) {
-            var prefix = sorted.get(i);
+        for (int i = 0;
+                i < bytesSharedWithPrevious.length && bytesSharedWithPrevious[i] == same;
+                i = firstIndexSharingLess(i + 1, same + 1)) {
+            var prefix = sortedPrefixes.get(i);
             same = prefix.commonLength(key, same);
             if (same == prefix.bytes().length) {
                 action.accept(prefix);

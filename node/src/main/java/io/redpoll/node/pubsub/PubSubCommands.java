@@ -37,21 +37,21 @@ public final class PubSubCommands implements Family {
         return Group.PUBSUB;
     }
 
-    private static Declaration subscription(String syntax) {
+    private static Declaration subscriptionCommand(String syntax) {
         return runs(syntax, PUBSUB, NOSCRIPT, LOADING, STALE);
     }
 
-    final Command subscribe = subscription("subscribe channel [channel ...]")
+    final Command subscribe = subscriptionCommand("subscribe channel [channel ...]")
             .does("Subscribes to channels.")
             .since("2.0.0", "O(N) where N is the number of channels")
             .by(call -> subscribe(call, Kind.CHANNEL));
 
-    final Command psubscribe = subscription("psubscribe pattern [pattern ...]")
+    final Command psubscribe = subscriptionCommand("psubscribe pattern [pattern ...]")
             .does("Subscribes to all channels that match patterns.")
             .since("2.0.0", "O(N) where N is the number of patterns")
             .by(call -> subscribe(call, Kind.PATTERN));
 
-    final Command ssubscribe = subscription("ssubscribe shardchannel:key [shardchannel:key ...]")
+    final Command ssubscribe = subscriptionCommand("ssubscribe shardchannel:key [shardchannel:key ...]")
             .does("Subscribes to sharded channels.")
             .since("7.0.0", "O(N) where N is the number of channels")
             .keyAccess(KeyAccess.NAMES)
@@ -68,7 +68,7 @@ public final class PubSubCommands implements Family {
         for (int i = 1; i < call.count(); i++) {
             var name = Name.of(call.at(i));
             channels.subscribe(call.session(), kind, name);
-            confirm(call, kind, kind.subscribed, name);
+            confirm(call, kind, kind.subscribeWord, name);
         }
     }
 
@@ -77,27 +77,27 @@ public final class PubSubCommands implements Family {
         reply.push(3);
         reply.bulk(word);
         reply.bulk(name.bytes());
-        reply.integer(count(call.session(), kind));
+        reply.integer(subscriptionCount(call.session(), kind));
     }
 
-    private static int count(Session session, Kind kind) {
+    private static int subscriptionCount(Session session, Kind kind) {
         return kind == Kind.SHARD_CHANNEL
                 ? session.subscriptions().shardChannelCount()
                 : session.subscriptions().channelCount()
                         + session.subscriptions().patternCount();
     }
 
-    final Command unsubscribe = subscription("unsubscribe [channel [channel ...]]")
+    final Command unsubscribe = subscriptionCommand("unsubscribe [channel [channel ...]]")
             .does("Unsubscribes from channels; without arguments, from all.")
             .since("2.0.0", "O(N) where N is the number of channels")
             .by(call -> unsubscribe(call, Kind.CHANNEL));
 
-    final Command punsubscribe = subscription("punsubscribe [pattern [pattern ...]]")
+    final Command punsubscribe = subscriptionCommand("punsubscribe [pattern [pattern ...]]")
             .does("Unsubscribes from patterns; without arguments, from all.")
             .since("2.0.0", "O(N) where N is the number of patterns")
             .by(call -> unsubscribe(call, Kind.PATTERN));
 
-    final Command sunsubscribe = subscription("sunsubscribe [shardchannel:key [shardchannel:key ...]]")
+    final Command sunsubscribe = subscriptionCommand("sunsubscribe [shardchannel:key [shardchannel:key ...]]")
             .does("Unsubscribes from sharded channels; without arguments, from all.")
             .since("7.0.0", "O(N) where N is the number of channels")
             .keyAccess(KeyAccess.NAMES)
@@ -118,15 +118,15 @@ public final class PubSubCommands implements Family {
         }
         if (all.isEmpty()) {
             call.reply().push(3);
-            call.reply().bulk(kind.unsubscribed);
+            call.reply().bulk(kind.unsubscribeWord);
             call.reply().nil();
-            call.reply().integer(count(call.session(), kind));
+            call.reply().integer(subscriptionCount(call.session(), kind));
         }
     }
 
     private void unsubscribe(Call call, Kind kind, Name name) {
         channels.unsubscribe(call.session(), kind, name);
-        confirm(call, kind, kind.unsubscribed, name);
+        confirm(call, kind, kind.unsubscribeWord, name);
     }
 
     final Command publish = runs("publish channel message", PUBSUB, LOADING, STALE, FAST, MAY_REPLICATE)
@@ -136,15 +136,15 @@ public final class PubSubCommands implements Family {
 
     /// Replies with the number of clients of this node that got the message.
     void publish(Call call) {
-        call.expectWork(channels.matchingSteps(call.at(1)) + channels.waitingSteps(call.argumentBytesFrom(1)));
-        reserveCopies(call);
+        call.expectWork(channels.matchingSteps(call.at(1)) + channels.queueWaitSteps(call.argumentBytesFrom(1)));
+        reserveHeapForCopies(call);
         int receivers = channels.publish(call.at(1), call.at(2));
         broadcast.published(call.at(1), call.at(2));
         call.reply().integer(receivers);
     }
 
     /// A message is copied to the heap for subscribers, for other nodes, and for replicas that speak RESP.
-    private static void reserveCopies(Call call) {
+    private static void reserveHeapForCopies(Call call) {
         long bytes = 3L * Math.min(call.at(2).length(), Channels.MESSAGE_BYTES_MAX);
         if (!call.cannotBeRefused()) {
             call.memory().reserveHeap(bytes);
@@ -162,8 +162,8 @@ public final class PubSubCommands implements Family {
 
     /// Replies with the number of clients of this node that got the message.
     void spublish(Call call) {
-        call.expectWork(channels.waitingSteps(call.argumentBytesFrom(1)));
-        reserveCopies(call);
+        call.expectWork(channels.queueWaitSteps(call.argumentBytesFrom(1)));
+        reserveHeapForCopies(call);
         int receivers = channels.publishInShard(call.at(1), call.at(2));
         broadcast.publishedInShard(call.at(1), call.at(2));
         call.reply().integer(receivers);
@@ -177,16 +177,16 @@ public final class PubSubCommands implements Family {
     final Command pubsubChannels = runs("pubsub|channels [pattern]", PUBSUB, LOADING, STALE)
             .does("Lists the channels that have subscribers.")
             .since("2.8.0", "O(N) where N is the number of such channels")
-            .by(call -> replyActive(call, Kind.CHANNEL));
+            .by(call -> replyWithActiveChannels(call, Kind.CHANNEL));
 
     final Command pubsubShardchannels = runs("pubsub|shardchannels [pattern]", PUBSUB, LOADING, STALE)
             .does("Lists the sharded channels that have subscribers.")
             .since("7.0.0", "O(N) where N is the number of such channels")
-            .by(call -> replyActive(call, Kind.SHARD_CHANNEL));
+            .by(call -> replyWithActiveChannels(call, Kind.SHARD_CHANNEL));
 
     /// Replies with an array of names, in no order.
-    private void replyActive(Call call, Kind kind) {
-        var names = channels.active(kind, call.count() > 2 ? new NamePattern(call, call.at(2), false) : null);
+    private void replyWithActiveChannels(Call call, Kind kind) {
+        var names = channels.activeChannels(kind, call.count() > 2 ? new NamePattern(call, call.at(2), false) : null);
         call.reply().array(names.size());
         for (var name : names) {
             call.reply().bulk(name.bytes());
@@ -196,20 +196,20 @@ public final class PubSubCommands implements Family {
     final Command pubsubNumsub = runs("pubsub|numsub [channel [channel ...]]", PUBSUB, LOADING, STALE)
             .does("Counts the subscribers of channels, without those of patterns.")
             .since("2.8.0", "O(N) where N is the number of channels asked for")
-            .by(call -> replyCounts(call, Kind.CHANNEL));
+            .by(call -> replyWithSubscriberCounts(call, Kind.CHANNEL));
 
     final Command pubsubShardnumsub = runs(
                     "pubsub|shardnumsub [shardchannel [shardchannel ...]]", PUBSUB, LOADING, STALE)
             .does("Counts the subscribers of sharded channels.")
             .since("7.0.0", "O(N) where N is the number of channels asked for")
-            .by(call -> replyCounts(call, Kind.SHARD_CHANNEL));
+            .by(call -> replyWithSubscriberCounts(call, Kind.SHARD_CHANNEL));
 
     /// Replies with an array with each name and its count.
-    private void replyCounts(Call call, Kind kind) {
+    private void replyWithSubscriberCounts(Call call, Kind kind) {
         call.reply().array(2 * (call.count() - 2));
         for (int i = 2; i < call.count(); i++) {
             call.reply().bulk(call.at(i));
-            call.reply().integer(channels.count(kind, Name.of(call.at(i))));
+            call.reply().integer(channels.subscriberCount(kind, Name.of(call.at(i))));
         }
     }
 

@@ -40,7 +40,7 @@ final class Subscriber {
     }
 
     /// Updates the session's number of subscriptions.
-    void updateCounts() {
+    void updateSessionCounts() {
         session.subscriptions()
                 .setCounts(
                         namesOf(Kind.CHANNEL).size(),
@@ -72,18 +72,18 @@ final class Subscriber {
 
         @Override
         public int bytes() {
-            return message.bytes(kind) + (kind == Kind.PATTERN ? BULK_FRAMING_BYTES_MAX + ownBytes() : 0);
+            return message.encodedBytes(kind) + (kind == Kind.PATTERN ? BULK_FRAMING_BYTES_MAX + ownHeapBytes() : 0);
         }
 
         /// A pattern may outlive its subscription here.
         @Override
-        public int ownBytes() {
+        public int ownHeapBytes() {
             return kind == Kind.PATTERN ? subscribed.bytes().length : 0;
         }
 
         @Override
         public Mailbox.SharedBytes sharedBytes() {
-            return message.shared();
+            return message.sharedBytes();
         }
 
         @Override

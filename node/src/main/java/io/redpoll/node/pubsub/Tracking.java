@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 /// If no client uses tracking, [#isOn()] is a single load and the table is empty. Keys are added and removed under
 /// their slot's lock, so that no change can happen between a read and the entry for it.
 public final class Tracking {
-    private static final int SHRUNK_AT_ONCE = 1000;
+    private static final int INLINE_EVICTIONS_MAX = 1000;
 
     /// The table counts towards `maxmemory`, and may take an eighth of it.
     private static final int MAXMEMORY_DIVISOR = 8;
 
     /// So much of the table stays even near the memory ceiling.
-    private static final int HARMLESS_BYTES_MAX = 1 << 20;
+    private static final int ALWAYS_ALLOWED_BYTES = 1 << 20;
 
     /// The limit for all clients together, because each changed key is compared with all prefixes.
     static final int PREFIXES_MAX = 2048;
@@ -37,9 +37,9 @@ public final class Tracking {
     private final LongSupplier maxmemory;
     private final TrackingTable table;
     private final AtomicBoolean isShrinking = new AtomicBoolean();
-    private final Set<Session> trackers = ConcurrentHashMap.newKeySet();
-    private final Set<Session> known = ConcurrentHashMap.newKeySet();
-    private volatile boolean on;
+    private final Set<Session> trackingSessions = ConcurrentHashMap.newKeySet();
+    private final Set<Session> sessionsWithDisconnectHook = ConcurrentHashMap.newKeySet();
+    private volatile boolean isOn;
     private volatile Prefixes prefixes = Prefixes.NONE;
 
     /// @param keysMax `tracking-table-max-keys`; 0 for no limit
@@ -53,7 +53,7 @@ public final class Tracking {
 
     /// Whether any client uses tracking.
     public boolean isOn() {
-        return on;
+        return isOn;
     }
 
     /// Switches tracking on for a session, or changes its mode. Called on the session's event loop.
@@ -65,18 +65,18 @@ public final class Tracking {
             throw tooManyPrefixes();
         }
         session.chargeHeap(heapBytes(mode) - heapBytes(session.subscriptions().tracking()));
-        if (known.add(session)) {
+        if (sessionsWithDisconnectHook.add(session)) {
             session.onDisconnect(this, () -> {
-                end(session);
-                known.remove(session);
+                disableFor(session);
+                sessionsWithDisconnectHook.remove(session);
             });
         }
-        trackers.add(session);
+        trackingSessions.add(session);
         session.subscriptions().setTracking(mode);
         for (var prefix : mode.prefixes()) {
-            prefixes = prefixes.with(prefix, session);
+            prefixes = prefixes.withSessionAdded(prefix, session);
         }
-        on = true;
+        isOn = true;
     }
 
     static CommandException tooManyPrefixes() {
@@ -93,16 +93,16 @@ public final class Tracking {
 
     /// Switches tracking off for a session. Must be called on the session's event loop. Keys that the session may
     /// have cached stay in the table until they change, or until no client uses tracking any more.
-    public synchronized void end(Session session) {
+    public synchronized void disableFor(Session session) {
         session.chargeHeap(-heapBytes(session.subscriptions().tracking()));
         session.subscriptions().setTracking(null);
-        if (!trackers.remove(session)) {
+        if (!trackingSessions.remove(session)) {
             return;
         }
-        prefixes = prefixes.without(session);
-        if (trackers.isEmpty()) {
-            on = false;
-            clear();
+        prefixes = prefixes.withSessionRemoved(session);
+        if (trackingSessions.isEmpty()) {
+            isOn = false;
+            clearTable();
         }
     }
 
@@ -110,8 +110,8 @@ public final class Tracking {
         return prefixes;
     }
 
-    Set<Session> trackers() {
-        return trackers;
+    Set<Session> trackingSessions() {
+        return trackingSessions;
     }
 
     TrackingTable table() {
@@ -122,8 +122,8 @@ public final class Tracking {
         return sessions;
     }
 
-    void clear() {
-        boolean isSmall = table.keys() <= SHRUNK_AT_ONCE;
+    void clearTable() {
+        boolean isSmall = table.keyCount() <= INLINE_EVICTIONS_MAX;
         var freeing = table.clear();
         if (isSmall) {
             freeing.run(); // clients could start threads faster than these end
@@ -136,15 +136,17 @@ public final class Tracking {
     boolean isOverfull() {
         long max = keysMax.getAsLong();
         long bytesMax = maxmemory.getAsLong() / MAXMEMORY_DIVISOR;
-        return (max > 0 && table.keys() > max) || (bytesMax > 0 && table.bytes() > bytesMax) || endangersProcess();
+        return (max > 0 && table.keyCount() > max)
+                || (bytesMax > 0 && table.memoryBytes() > bytesMax)
+                || isTooLargeForCeiling();
     }
 
     /// Reads fill the table, and they are not refused at the memory ceiling.
-    private boolean endangersProcess() {
+    private boolean isTooLargeForCeiling() {
         var ceiling = MemoryCeiling.PROCESS;
         return ceiling.bytes() > 0
-                && table.bytes() > HARMLESS_BYTES_MAX
-                && (table.bytes() > ceiling.bytes() / MAXMEMORY_DIVISOR
+                && table.memoryBytes() > ALWAYS_ALLOWED_BYTES
+                && (table.memoryBytes() > ceiling.bytes() / MAXMEMORY_DIVISOR
                         || ceiling.isNearCeiling()
                         || ceiling.availableBytes() == 0);
     }
@@ -156,12 +158,12 @@ public final class Tracking {
 
     /// Evicts keys after `tracking-table-max-keys` was lowered. If there are many to evict, a background thread does
     /// the rest.
-    public void shrink() {
-        new Invalidator(this).shrink(SHRUNK_AT_ONCE);
+    public void evictToLimit() {
+        new Invalidator(this).evictIfOverfull(INLINE_EVICTIONS_MAX);
         if (isOverfull() && isShrinking.compareAndSet(false, true)) {
             Thread.startVirtualThread(() -> {
                 try {
-                    new Invalidator(this).shrink(Integer.MAX_VALUE);
+                    new Invalidator(this).evictIfOverfull(Integer.MAX_VALUE);
                 } finally {
                     isShrinking.set(false);
                 }
@@ -170,12 +172,12 @@ public final class Tracking {
     }
 
     public long keyCount() {
-        return table.keys();
+        return table.keyCount();
     }
 
     /// Number of pairs of a key and a session that may have cached it.
     public long itemCount() {
-        return table.items();
+        return table.itemCount();
     }
 
     public int prefixCount() {

@@ -53,13 +53,14 @@ public final class TrackingCommands implements Family {
         var wanted = new TrackingOptions();
         var options = call.optionsFrom(3);
         while (options.next()) {
-            wanted.read(options, sessions);
+            wanted.parseOption(options, sessions);
         }
         if (call.at(2).is("OFF")) {
-            tracking.end(call.session());
+            tracking.disableFor(call.session());
         } else if (call.at(2).is("ON")) {
             tracking.begin(
-                    call.session(), wanted.after(call.session().subscriptions().tracking()));
+                    call.session(),
+                    wanted.toTrackingMode(call.session().subscriptions().tracking()));
         } else {
             throw SYNTAX;
         }
@@ -100,10 +101,10 @@ public final class TrackingCommands implements Family {
     /// Replies with the id of the client that gets the messages; 0 if it is this one, -1 if the client does not use
     /// tracking.
     void clientGetredir(Call call) {
-        call.reply().integer(redirect(call.session().subscriptions().tracking()));
+        call.reply().integer(redirectIdOf(call.session().subscriptions().tracking()));
     }
 
-    private static long redirect(@Nullable KeyTracking mode) {
+    private static long redirectIdOf(@Nullable KeyTracking mode) {
         return mode == null ? -1 : mode.redirectClientId();
     }
 
@@ -118,18 +119,18 @@ public final class TrackingCommands implements Family {
         var reply = call.reply();
         reply.map(3);
         reply.bulk("flags");
-        var flags = flags(mode);
+        var flags = flagNamesOf(mode);
         reply.set(flags.size());
         flags.forEach(reply::bulk);
         reply.bulk("redirect");
-        reply.integer(redirect(mode));
+        reply.integer(redirectIdOf(mode));
         reply.bulk("prefixes");
         var prefixes = mode == null ? List.<byte[]>of() : mode.prefixes();
         reply.array(prefixes.size());
         prefixes.forEach(reply::bulk);
     }
 
-    private static List<String> flags(@Nullable KeyTracking mode) {
+    private static List<String> flagNamesOf(@Nullable KeyTracking mode) {
         if (mode == null) {
             return List.of("off");
         }
@@ -158,33 +159,33 @@ public final class TrackingCommands implements Family {
     /// The options of CLIENT TRACKING.
     private static final class TrackingOptions {
         /// The prefix of all keys.
-        private static final byte[] EVERYTHING = {};
+        private static final byte[] EMPTY_PREFIX = {};
 
         private final List<byte[]> prefixes = new ArrayList<>();
-        private long redirect;
-        private boolean broadcast;
-        private boolean optIn;
-        private boolean optOut;
-        private boolean noLoop;
+        private long redirectId;
+        private boolean isBroadcast;
+        private boolean isOptIn;
+        private boolean isOptOut;
+        private boolean isNoLoop;
 
         /// As in Redis, options are parsed and checked before ON or OFF (networking.c, clientCommand).
-        void read(Options options, Sessions sessions) {
+        void parseOption(Options options, Sessions sessions) {
             if (options.is("REDIRECT") && options.hasMore(1)) {
-                if (redirect != 0) {
+                if (redirectId != 0) {
                     throw error("A client can only redirect to a single other client");
                 }
-                redirect = options.nextLong();
-                if (sessions.find(redirect) == null) {
+                redirectId = options.nextLong();
+                if (sessions.find(redirectId) == null) {
                     throw error("The client ID you want redirect to does not exist");
                 }
             } else if (options.is("BCAST")) {
-                broadcast = true;
+                isBroadcast = true;
             } else if (options.is("OPTIN")) {
-                optIn = true;
+                isOptIn = true;
             } else if (options.is("OPTOUT")) {
-                optOut = true;
+                isOptOut = true;
             } else if (options.is("NOLOOP")) {
-                noLoop = true;
+                isNoLoop = true;
             } else if (options.is("PREFIX") && options.hasMore(1)) {
                 if (prefixes.size() == Tracking.PREFIXES_MAX) {
                     throw Tracking.tooManyPrefixes();
@@ -196,30 +197,31 @@ public final class TrackingCommands implements Family {
         }
 
         /// The new mode, if the options are compatible with each other and with the former mode.
-        KeyTracking after(@Nullable KeyTracking before) {
-            if (!broadcast && !prefixes.isEmpty()) {
+        KeyTracking toTrackingMode(@Nullable KeyTracking previousMode) {
+            if (!isBroadcast && !prefixes.isEmpty()) {
                 throw error("PREFIX option requires BCAST mode to be enabled");
             }
-            if (before != null && before.isBroadcast() != broadcast) {
+            if (previousMode != null && previousMode.isBroadcast() != isBroadcast) {
                 throw error("You can't switch BCAST mode on/off before disabling tracking for this client, and then"
                         + " re-enabling it with a different mode.");
             }
-            if (broadcast && (optIn || optOut)) {
+            if (isBroadcast && (isOptIn || isOptOut)) {
                 throw error("OPTIN and OPTOUT are not compatible with BCAST");
             }
-            if (optIn && optOut) {
+            if (isOptIn && isOptOut) {
                 throw error("You can't specify both OPTIN mode and OPTOUT mode");
             }
-            if (before != null && ((optIn && before.isOptOut()) || (optOut && before.isOptIn()))) {
+            if (previousMode != null
+                    && ((isOptIn && previousMode.isOptOut()) || (isOptOut && previousMode.isOptIn()))) {
                 throw error("You can't switch OPTIN/OPTOUT mode before disabling tracking for this client, and then"
                         + " re-enabling it with a different mode.");
             }
-            var all = broadcast ? prefixesAfter(before) : List.<byte[]>of();
-            return new KeyTracking(broadcast, optIn, optOut, noLoop, redirect, all);
+            var all = isBroadcast ? mergePrefixes(previousMode) : List.<byte[]>of();
+            return new KeyTracking(isBroadcast, isOptIn, isOptOut, isNoLoop, redirectId, all);
         }
 
-        private List<byte[]> prefixesAfter(@Nullable KeyTracking before) {
-            var known = before == null ? List.<byte[]>of() : before.prefixes();
+        private List<byte[]> mergePrefixes(@Nullable KeyTracking previousMode) {
+            var known = previousMode == null ? List.<byte[]>of() : previousMode.prefixes();
             var all = new TreeSet<byte[]>(Arrays::compareUnsigned);
             all.addAll(known);
             for (var prefix : prefixes) {
@@ -232,7 +234,7 @@ public final class TrackingCommands implements Family {
             }
             all.addAll(prefixes);
             if (prefixes.isEmpty()) {
-                all.add(EVERYTHING); // as in Redis, also if the client has other prefixes
+                all.add(EMPTY_PREFIX); // as in Redis, also if the client has other prefixes
             }
             return List.copyOf(all);
         }
@@ -244,12 +246,12 @@ public final class TrackingCommands implements Family {
         /// Refuses a prefix that overlaps another, that is, if one of them begins with the other. Apart from
         /// the empty prefix, the others do not overlap each other, so only the empty prefix and the neighbours
         /// in sort order need to be checked.
-        private static void requireNoOverlap(byte[] prefix, NavigableSet<byte[]> others, String which) {
-            for (var other : Arrays.asList(others.floor(EVERYTHING), others.floor(prefix), others.ceiling(prefix))) {
+        private static void requireNoOverlap(byte[] prefix, NavigableSet<byte[]> others, String othersDescription) {
+            for (var other : Arrays.asList(others.floor(EMPTY_PREFIX), others.floor(prefix), others.ceiling(prefix))) {
                 int shared = other == null ? 0 : Math.min(prefix.length, other.length);
                 if (other != null && Arrays.equals(prefix, 0, shared, other, 0, shared)) {
-                    throw error("Prefix '" + text(prefix) + "' overlaps with " + which + " prefix '" + text(other)
-                            + "'. Prefixes for a single client must not overlap.");
+                    throw error("Prefix '" + text(prefix) + "' overlaps with " + othersDescription + " prefix '"
+                            + text(other) + "'. Prefixes for a single client must not overlap.");
                 }
             }
         }

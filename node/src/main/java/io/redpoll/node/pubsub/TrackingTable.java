@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 /// are chained. The table is split into parts with a lock each, so that two event loops rarely wait for each other,
 /// and no part takes long to grow.
 ///
-/// For a key longer than [#KEY_BYTES_MAX], only the hash and the length are stored, because a client may read many such
-/// keys, even nonexistent ones. If such a key is evicted from the table, its clients must drop all their keys.
+/// For a key longer than [#STORED_KEY_BYTES_MAX], only the hash and the length are stored, because a client may read
+/// many such keys, even nonexistent ones. If such a key is evicted from the table, its clients must drop all their
+/// keys.
 ///
 /// A key's database does not matter, as in Redis: a client that cached `k` of one database is also notified when `k` of
 /// another database changes.
@@ -29,30 +30,30 @@ import org.jspecify.annotations.Nullable;
 ///     │ next   │hash │ key length │ id count │ id capacity│ –  │ ids         │ key      │
 ///     └────────┴─────┴────────────┴──────────┴────────────┴────┴─────────────┴──────────┘
 final class TrackingTable {
-    private static final int KEY_BYTES_MAX = 512;
-    private static final int PARTS = 64;
-    private static final int HEADS_MIN = 16;
-    private static final int HASH = 8;
-    private static final int KEY_LENGTH = 16;
-    private static final int COUNT = 20;
-    private static final int CAPACITY = 24;
-    private static final int IDS = 32;
+    private static final int STORED_KEY_BYTES_MAX = 512;
+    private static final int PART_COUNT = 64;
+    private static final int BUCKETS_MIN = 16;
+    private static final int HASH_OFFSET = 8;
+    private static final int KEY_LENGTH_OFFSET = 16;
+    private static final int ID_COUNT_OFFSET = 20;
+    private static final int ID_CAPACITY_OFFSET = 24;
+    private static final int IDS_OFFSET = 32;
 
     private final Slab slab;
     private final LongPredicate isConnected;
-    private final Part[] parts = new Part[PARTS];
-    private final AtomicLong keys = new AtomicLong();
-    private final AtomicLong items = new AtomicLong();
+    private final Part[] parts = new Part[PART_COUNT];
+    private final AtomicLong keyCount = new AtomicLong();
+    private final AtomicLong itemCount = new AtomicLong();
     private final AtomicLong blockBytes = new AtomicLong();
-    private final Object memoryLock = new Object();
-    private @Nullable SlabCache memory;
+    private final Object slabCacheLock = new Object();
+    private @Nullable SlabCache slabCache;
 
     /// @param isConnected whether the session with an id is still connected; the ids of disconnected sessions are
     ///     removed when they are found
     TrackingTable(Slab slab, LongPredicate isConnected) {
         this.slab = slab;
         this.isConnected = isConnected;
-        for (int i = 0; i < PARTS; i++) {
+        for (int i = 0; i < PART_COUNT; i++) {
             parts[i] = new Part();
         }
     }
@@ -62,21 +63,21 @@ final class TrackingTable {
         long[] ids = new long[8];
         int count;
 
-        /// The key that [#removeAny] took out; null if it was so long that it was not kept.
-        byte @Nullable [] key;
+        /// The key that [#removeRandomKey] took out; null if it was so long that it was not kept.
+        byte @Nullable [] evictedKey;
 
-        private void add(long address, int many) {
-            ids = Arrays.copyOf(ids, Math.max(ids.length, many));
-            count = many;
-            for (int i = 0; i < many; i++) {
+        private void copyFrom(long address, int idCount) {
+            ids = Arrays.copyOf(ids, Math.max(ids.length, idCount));
+            count = idCount;
+            for (int i = 0; i < idCount; i++) {
                 ids[i] = Memory.getLong(address + 8L * i);
             }
         }
     }
 
     /// Notes that a session may have cached the key.
-    void add(Slice key, long session) {
-        partOf(key).add(key, session);
+    void add(Slice key, long sessionId) {
+        partOf(key).add(key, sessionId);
     }
 
     /// Removes a key and puts the ids of its sessions in `into`. Returns false if no session has the key.
@@ -85,10 +86,10 @@ final class TrackingTable {
     }
 
     /// Removes a random key; returns false if the table is empty.
-    boolean removeAny(Ids into) {
-        int first = ThreadLocalRandom.current().nextInt(PARTS);
-        for (int i = 0; i < PARTS; i++) {
-            if (parts[(first + i) % PARTS].removeAny(into)) {
+    boolean removeRandomKey(Ids into) {
+        int first = ThreadLocalRandom.current().nextInt(PART_COUNT);
+        for (int i = 0; i < PART_COUNT; i++) {
+            if (parts[(first + i) % PART_COUNT].removeRandomKey(into)) {
                 return true;
             }
         }
@@ -97,9 +98,9 @@ final class TrackingTable {
 
     /// Removes all keys. The returned task frees their memory; it may run later, on any thread.
     Runnable clear() {
-        var detached = new Heads[PARTS];
-        for (int i = 0; i < PARTS; i++) {
-            detached[i] = parts[i].detach();
+        var detached = new Heads[PART_COUNT];
+        for (int i = 0; i < PART_COUNT; i++) {
+            detached[i] = parts[i].detachChains();
         }
         return () -> {
             for (var heads : detached) {
@@ -121,9 +122,9 @@ final class TrackingTable {
     }
 
     private void releaseCachedBlocks() {
-        synchronized (memoryLock) {
-            if (memory != null) {
-                memory.releaseCachedBlocks();
+        synchronized (slabCacheLock) {
+            if (slabCache != null) {
+                slabCache.releaseCachedBlocks();
             }
         }
     }
@@ -147,40 +148,40 @@ final class TrackingTable {
         }
     }
 
-    long keys() {
-        return keys.get();
+    long keyCount() {
+        return keyCount.get();
     }
 
     /// Number of pairs of a key and a session.
-    long items() {
-        return items.get();
+    long itemCount() {
+        return itemCount.get();
     }
 
     /// The off-heap memory of the table, including keys that [#clear()] has not freed yet.
-    long bytes() {
+    long memoryBytes() {
         return blockBytes.get();
     }
 
     private long allocate(long bytes) {
         blockBytes.addAndGet(bytes);
-        synchronized (memoryLock) {
-            var stock = memory;
-            if (stock == null) {
-                stock = slab.openCache();
-                memory = stock;
+        synchronized (slabCacheLock) {
+            var cache = slabCache;
+            if (cache == null) {
+                cache = slab.openCache();
+                slabCache = cache;
             }
-            return stock.allocate(bytes);
+            return cache.allocate(bytes);
         }
     }
 
     private void free(long entry) {
-        free(entry, bytesOf(entry));
+        free(entry, entryBytesOf(entry));
     }
 
     private void free(long block, long bytes) {
         blockBytes.addAndGet(-bytes);
-        synchronized (memoryLock) {
-            Objects.requireNonNull(memory).free(block, bytes);
+        synchronized (slabCacheLock) {
+            Objects.requireNonNull(slabCache).free(block, bytes);
         }
     }
 
@@ -200,26 +201,26 @@ final class TrackingTable {
         return parts[(int) (key.hash() >>> 58)];
     }
 
-    private static long bytes(int capacity, int keyLength) {
-        return IDS + 8L * capacity + keptBytes(keyLength);
+    private static long entryBytesFor(int capacity, int keyLength) {
+        return IDS_OFFSET + 8L * capacity + storedKeyBytes(keyLength);
     }
 
-    private static int keptBytes(int keyLength) {
-        return keyLength > KEY_BYTES_MAX ? 0 : keyLength;
+    private static int storedKeyBytes(int keyLength) {
+        return keyLength > STORED_KEY_BYTES_MAX ? 0 : keyLength;
     }
 
-    private static long bytesOf(long entry) {
-        return bytes(Memory.getInt(entry + CAPACITY), Memory.getInt(entry + KEY_LENGTH));
+    private static long entryBytesOf(long entry) {
+        return entryBytesFor(Memory.getInt(entry + ID_CAPACITY_OFFSET), Memory.getInt(entry + KEY_LENGTH_OFFSET));
     }
 
-    private static long keyOf(long entry) {
-        return entry + IDS + 8L * Memory.getInt(entry + CAPACITY);
+    private static long keyAddressOf(long entry) {
+        return entry + IDS_OFFSET + 8L * Memory.getInt(entry + ID_CAPACITY_OFFSET);
     }
 
     private static boolean hasKey(long entry, Slice key) {
-        return Memory.getLong(entry + HASH) == key.hash()
-                && Memory.getInt(entry + KEY_LENGTH) == key.length()
-                && Memory.equal(keyOf(entry), key.address(), keptBytes(key.length()));
+        return Memory.getLong(entry + HASH_OFFSET) == key.hash()
+                && Memory.getInt(entry + KEY_LENGTH_OFFSET) == key.length()
+                && Memory.equal(keyAddressOf(entry), key.address(), storedKeyBytes(key.length()));
     }
 
     /// An off-heap array with the first entry of each chain.
@@ -239,76 +240,76 @@ final class TrackingTable {
     /// A part of the table, guarded by its own monitor.
     private final class Part {
         private Heads heads = Heads.NONE;
-        private int count;
-        private int sessionCount;
+        private int entryCount;
+        private int sessionIdCount;
 
-        private int headOf(long hash) {
+        private int bucketOf(long hash) {
             return (int) (hash >>> 20) & (heads.length - 1);
         }
 
-        synchronized void add(Slice key, long session) {
-            if (count == 0) {
-                heads = allocateHeads(HEADS_MIN);
+        synchronized void add(Slice key, long sessionId) {
+            if (entryCount == 0) {
+                heads = allocateHeads(BUCKETS_MIN);
             }
-            int head = headOf(key.hash());
+            int head = bucketOf(key.hash());
             long before = 0;
             for (long entry = heads.get(head); entry != 0; entry = Memory.getLong(entry)) {
                 if (hasKey(entry, key)) {
-                    addTo(entry, before, head, session);
+                    addSessionToEntry(entry, before, head, sessionId);
                     return;
                 }
                 before = entry;
             }
-            if (count == heads.length) {
-                grow();
-                head = headOf(key.hash());
+            if (entryCount == heads.length) {
+                doubleBuckets();
+                head = bucketOf(key.hash());
             }
-            long entry = allocate(bytes(1, key.length()));
+            long entry = allocate(entryBytesFor(1, key.length()));
             Memory.putLong(entry, heads.get(head));
-            Memory.putLong(entry + HASH, key.hash());
-            Memory.putInt(entry + KEY_LENGTH, key.length());
-            Memory.putInt(entry + COUNT, 1);
-            Memory.putInt(entry + CAPACITY, 1);
-            Memory.putLong(entry + IDS, session);
-            Memory.copy(key.address(), keyOf(entry), keptBytes(key.length()));
+            Memory.putLong(entry + HASH_OFFSET, key.hash());
+            Memory.putInt(entry + KEY_LENGTH_OFFSET, key.length());
+            Memory.putInt(entry + ID_COUNT_OFFSET, 1);
+            Memory.putInt(entry + ID_CAPACITY_OFFSET, 1);
+            Memory.putLong(entry + IDS_OFFSET, sessionId);
+            Memory.copy(key.address(), keyAddressOf(entry), storedKeyBytes(key.length()));
             heads.set(head, entry);
-            count++;
-            keys.incrementAndGet();
-            countSessions(1);
+            entryCount++;
+            keyCount.incrementAndGet();
+            addToItemCount(1);
         }
 
-        private void addTo(long entry, long before, int head, long session) {
-            int sessions = Memory.getInt(entry + COUNT);
-            int place = placeOf(entry, sessions, session);
-            if (place < sessions && Memory.getLong(entry + IDS + 8L * place) == session) {
+        private void addSessionToEntry(long entry, long previousEntry, int bucket, long sessionId) {
+            int sessions = Memory.getInt(entry + ID_COUNT_OFFSET);
+            int place = insertionIndex(entry, sessions, sessionId);
+            if (place < sessions && Memory.getLong(entry + IDS_OFFSET + 8L * place) == sessionId) {
                 return;
             }
             long target = entry;
-            if (sessions == Memory.getInt(entry + CAPACITY)) {
+            if (sessions == Memory.getInt(entry + ID_CAPACITY_OFFSET)) {
                 sessions = removeDisconnected(entry, sessions);
-                place = placeOf(entry, sessions, session);
-                if (sessions == Memory.getInt(entry + CAPACITY)) {
+                place = insertionIndex(entry, sessions, sessionId);
+                if (sessions == Memory.getInt(entry + ID_CAPACITY_OFFSET)) {
                     target = growEntry(entry, sessions * 2);
-                    if (before == 0) {
-                        heads.set(head, target);
+                    if (previousEntry == 0) {
+                        heads.set(bucket, target);
                     } else {
-                        Memory.putLong(before, target);
+                        Memory.putLong(previousEntry, target);
                     }
                 }
             }
-            long at = target + IDS + 8L * place;
+            long at = target + IDS_OFFSET + 8L * place;
             Memory.move(at, at + 8, 8L * (sessions - place));
-            Memory.putLong(at, session);
-            Memory.putInt(target + COUNT, sessions + 1);
-            countSessions(1);
+            Memory.putLong(at, sessionId);
+            Memory.putInt(target + ID_COUNT_OFFSET, sessions + 1);
+            addToItemCount(1);
         }
 
         /// The index of the first id of an entry that is not lower than this one.
-        private static int placeOf(long entry, int sessions, long session) {
+        private static int insertionIndex(long entry, int idCount, long sessionId) {
             int low = 0;
-            for (int high = sessions; low < high; ) {
+            for (int high = idCount; low < high; ) {
                 int middle = (low + high) >>> 1;
-                if (Memory.getLong(entry + IDS + 8L * middle) < session) {
+                if (Memory.getLong(entry + IDS_OFFSET + 8L * middle) < sessionId) {
                     low = middle + 1;
                 } else {
                     high = middle;
@@ -317,42 +318,42 @@ final class TrackingTable {
             return low;
         }
 
-        private void countSessions(int more) {
-            sessionCount += more;
-            items.addAndGet(more);
+        private void addToItemCount(int delta) {
+            sessionIdCount += delta;
+            itemCount.addAndGet(delta);
         }
 
         /// Removes sessions that have disconnected; returns how many remain.
         private int removeDisconnected(long entry, int sessions) {
             int kept = 0;
             for (int i = 0; i < sessions; i++) {
-                long id = Memory.getLong(entry + IDS + 8L * i);
+                long id = Memory.getLong(entry + IDS_OFFSET + 8L * i);
                 if (isConnected.test(id)) {
-                    Memory.putLong(entry + IDS + 8L * kept++, id);
+                    Memory.putLong(entry + IDS_OFFSET + 8L * kept++, id);
                 }
             }
-            countSessions(kept - sessions);
+            addToItemCount(kept - sessions);
             return kept;
         }
 
         private long growEntry(long entry, int capacity) {
-            int keyLength = Memory.getInt(entry + KEY_LENGTH);
-            long wide = allocate(bytes(capacity, keyLength));
-            Memory.copy(entry, wide, IDS + 8L * Memory.getInt(entry + CAPACITY));
-            Memory.putInt(wide + CAPACITY, capacity);
-            Memory.copy(keyOf(entry), keyOf(wide), keptBytes(keyLength));
+            int keyLength = Memory.getInt(entry + KEY_LENGTH_OFFSET);
+            long wide = allocate(entryBytesFor(capacity, keyLength));
+            Memory.copy(entry, wide, IDS_OFFSET + 8L * Memory.getInt(entry + ID_CAPACITY_OFFSET));
+            Memory.putInt(wide + ID_CAPACITY_OFFSET, capacity);
+            Memory.copy(keyAddressOf(entry), keyAddressOf(wide), storedKeyBytes(keyLength));
             free(entry);
             return wide;
         }
 
-        private void grow() {
+        private void doubleBuckets() {
             var old = heads;
             heads = allocateHeads(old.length * 2);
             for (int i = 0; i < old.length; i++) {
                 long entry = old.get(i);
                 while (entry != 0) {
                     long next = Memory.getLong(entry);
-                    int head = headOf(Memory.getLong(entry + HASH));
+                    int head = bucketOf(Memory.getLong(entry + HASH_OFFSET));
                     Memory.putLong(entry, heads.get(head));
                     heads.set(head, entry);
                     entry = next;
@@ -362,10 +363,10 @@ final class TrackingTable {
         }
 
         synchronized boolean remove(Slice key, Ids into) {
-            if (count == 0) {
+            if (entryCount == 0) {
                 return false;
             }
-            int head = headOf(key.hash());
+            int head = bucketOf(key.hash());
             long before = 0;
             for (long entry = heads.get(head); entry != 0; entry = Memory.getLong(entry)) {
                 if (hasKey(entry, key)) {
@@ -375,7 +376,7 @@ final class TrackingTable {
                     } else {
                         Memory.putLong(before, next);
                     }
-                    take(entry, into);
+                    copyIdsAndFreeEntry(entry, into);
                     return true;
                 }
                 before = entry;
@@ -383,8 +384,8 @@ final class TrackingTable {
             return false;
         }
 
-        synchronized boolean removeAny(Ids into) {
-            if (count == 0) {
+        synchronized boolean removeRandomKey(Ids into) {
+            if (entryCount == 0) {
                 return false;
             }
             int head = ThreadLocalRandom.current().nextInt(heads.length);
@@ -393,36 +394,36 @@ final class TrackingTable {
             }
             long entry = heads.get(head);
             heads.set(head, Memory.getLong(entry));
-            int length = Memory.getInt(entry + KEY_LENGTH);
-            var key = new byte[keptBytes(length)];
-            Memory.copy(keyOf(entry), key, 0, key.length);
-            into.key = key.length == length ? key : null;
-            take(entry, into);
+            int length = Memory.getInt(entry + KEY_LENGTH_OFFSET);
+            var key = new byte[storedKeyBytes(length)];
+            Memory.copy(keyAddressOf(entry), key, 0, key.length);
+            into.evictedKey = key.length == length ? key : null;
+            copyIdsAndFreeEntry(entry, into);
             return true;
         }
 
-        private void take(long entry, Ids into) {
-            int sessions = Memory.getInt(entry + COUNT);
-            into.add(entry + IDS, sessions);
+        private void copyIdsAndFreeEntry(long entry, Ids into) {
+            int sessions = Memory.getInt(entry + ID_COUNT_OFFSET);
+            into.copyFrom(entry + IDS_OFFSET, sessions);
             free(entry);
-            count--;
-            if (count == 0) {
+            entryCount--;
+            if (entryCount == 0) {
                 freeHeads(heads);
                 heads = Heads.NONE;
             }
-            keys.decrementAndGet();
-            countSessions(-sessions);
+            keyCount.decrementAndGet();
+            addToItemCount(-sessions);
         }
 
         synchronized void defragment(Evacuation evacuation) {
-            if (count == 0) {
+            if (entryCount == 0) {
                 return;
             }
             heads = new Heads(moveIfEvacuated(heads.address, 8L * heads.length, evacuation), heads.length);
             for (int head = 0; head < heads.length; head++) {
                 long link = heads.address + 8L * head;
                 for (long entry = Memory.getLong(link); entry != 0; entry = Memory.getLong(link)) {
-                    long moved = moveIfEvacuated(entry, bytesOf(entry), evacuation);
+                    long moved = moveIfEvacuated(entry, entryBytesOf(entry), evacuation);
                     Memory.putLong(link, moved);
                     link = moved;
                 }
@@ -430,12 +431,12 @@ final class TrackingTable {
         }
 
         /// Removes the chains and returns them; the caller frees them.
-        synchronized Heads detach() {
+        synchronized Heads detachChains() {
             var old = heads;
-            keys.addAndGet(-count);
-            countSessions(-sessionCount);
+            keyCount.addAndGet(-entryCount);
+            addToItemCount(-sessionIdCount);
             heads = Heads.NONE;
-            count = 0;
+            entryCount = 0;
             return old;
         }
     }

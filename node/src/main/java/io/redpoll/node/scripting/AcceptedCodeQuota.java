@@ -16,12 +16,12 @@ import java.util.concurrent.locks.LockSupport;
 /// whatever the limits for clients are. Used by one thread.
 final class AcceptedCodeQuota implements MemoryQuota {
     /// The wait for other commands is limited, because they may need the locks that this thread holds.
-    private static final int RETRIES = 20;
+    private static final int RETRIES_MAX = 20;
 
-    private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /// The whole text may be one string, which the compiler copies so often.
-    private static final long COPIES_OF_A_TOKEN = 4;
+    private static final long COMPILER_COPIES_PER_TOKEN = 4;
 
     private final HeapAccount account = HeapBudget.COMMANDS.openAccount();
     private final HeapGrant grant = new HeapGrant();
@@ -33,7 +33,7 @@ final class AcceptedCodeQuota implements MemoryQuota {
     /// @throws CommandException if the heap is full
     static LuaCode compile(LuaString source, String name) throws LuaSyntaxError {
         var quota = new AcceptedCodeQuota();
-        long tokenBytes = COPIES_OF_A_TOKEN * source.length();
+        long tokenBytes = COMPILER_COPIES_PER_TOKEN * source.length();
         try {
             return LuaCode.compile(source, name, (bytes, newBytes) -> {
                 if (!quota.tryResize(bytes + tokenBytes, newBytes + tokenBytes, 0)) {
@@ -41,7 +41,7 @@ final class AcceptedCodeQuota implements MemoryQuota {
                 }
             });
         } finally {
-            quota.end();
+            quota.releaseAll();
         }
     }
 
@@ -51,7 +51,7 @@ final class AcceptedCodeQuota implements MemoryQuota {
     static void requireRoom(int bytes) {
         var quota = new AcceptedCodeQuota();
         boolean fits = quota.tryResize(bytes, bytes, 0);
-        quota.end();
+        quota.releaseAll();
         if (!fits) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
@@ -63,7 +63,7 @@ final class AcceptedCodeQuota implements MemoryQuota {
         account.charge(growth); // first, so that the commands of clients leave room
         long formerGrantBytes = grant.bytes();
         grant.resize(slotBytes);
-        for (int retries = 0; retries < RETRIES; retries++) {
+        for (int retries = 0; retries < RETRIES_MAX; retries++) {
             boolean isOnlyUser = HeapBudget.COMMANDS.usedBytes() <= bytes;
             if (MeasuredHeap.hasRoom(newBytes)) {
                 return true;
@@ -71,7 +71,7 @@ final class AcceptedCodeQuota implements MemoryQuota {
             if (isOnlyUser) {
                 break;
             }
-            LockSupport.parkNanos(RETRY_NS);
+            LockSupport.parkNanos(RETRY_DELAY_NS);
         }
         account.release(growth);
         grant.resize(formerGrantBytes);
@@ -88,7 +88,7 @@ final class AcceptedCodeQuota implements MemoryQuota {
         return ScriptQuota.isPlentiful(account, bytes) && MeasuredHeap.hasRoom(bytes);
     }
 
-    void end() {
+    void releaseAll() {
         grant.resize(0);
         account.release(account.usedBytes());
     }

@@ -15,18 +15,18 @@ import java.util.Arrays;
 /// The buffer for the arguments of a command that a script calls. Used by one thread.
 final class CommandArguments {
     /// Arrays for more arguments are charged to the script, and are not kept for the next command.
-    private static final int KEPT_MAX = 8192;
+    private static final int RETAINED_ARGUMENTS_MAX = 8192;
 
     /// The heap memory of a slice and its offset.
-    private static final int ARGUMENT_BYTES = 40;
+    private static final int HEAP_BYTES_PER_ARGUMENT = 40;
 
-    private final RespWriter text = new RespWriter(ByteBufAllocator.DEFAULT);
+    private final RespWriter buffer = new RespWriter(ByteBufAllocator.DEFAULT);
     private final MemoryReservation reservation = new MemoryReservation(MemoryCeiling.PROCESS);
     private Slice[] slices = new Slice[16];
     private int[] offsets = new int[16];
 
     CommandArguments() {
-        text.setGrowthCheck(bytes -> {
+        buffer.setGrowthCheck(bytes -> {
             if (bytes > Slice.VALUE_BYTES_MAX) {
                 throw CommandException.ARGUMENT_TOO_LONG;
             }
@@ -43,24 +43,24 @@ final class CommandArguments {
     /// @throws CommandException if the arguments together are too long
     boolean tryCopyFrom(HostCall call) {
         int count = call.count();
-        if (count >= KEPT_MAX) {
-            call.run().chargeAndHold((long) ARGUMENT_BYTES * count);
+        if (count >= RETAINED_ARGUMENTS_MAX) {
+            call.run().chargeAndHold((long) HEAP_BYTES_PER_ARGUMENT * count);
         }
-        grow(count + 1);
+        ensureCapacity(count + 1);
         for (int i = 0; i < count; i++) {
-            offsets[i] = text.size();
+            offsets[i] = buffer.size();
             switch (call.at(i + 1)) {
-                case LuaString string -> text.rawBytes(string.bytes());
-                case Double number -> text.rawBytes(argument(number).getBytes(StandardCharsets.US_ASCII));
+                case LuaString string -> buffer.rawBytes(string.bytes());
+                case Double number -> buffer.rawBytes(formatNumber(number).getBytes(StandardCharsets.US_ASCII));
                 case null, default -> {
                     return false;
                 }
             }
         }
         reservation.close();
-        offsets[count] = text.size();
+        offsets[count] = buffer.size();
         for (int i = 0; i < count; i++) {
-            slices[i].point(text.address() + offsets[i], offsets[i + 1] - offsets[i]);
+            slices[i].point(buffer.address() + offsets[i], offsets[i + 1] - offsets[i]);
         }
         return true;
     }
@@ -72,29 +72,33 @@ final class CommandArguments {
 
     void clear() {
         reservation.close();
-        text.clear();
-        if (slices.length > KEPT_MAX) {
-            Arrays.fill(slices, KEPT_MAX, slices.length, slices[0]); // the last call still refers to this array
-            slices = Arrays.copyOf(slices, KEPT_MAX);
-            offsets = Arrays.copyOf(offsets, KEPT_MAX);
+        buffer.clear();
+        if (slices.length > RETAINED_ARGUMENTS_MAX) {
+            Arrays.fill(
+                    slices,
+                    RETAINED_ARGUMENTS_MAX,
+                    slices.length,
+                    slices[0]); // the last call still refers to this array
+            slices = Arrays.copyOf(slices, RETAINED_ARGUMENTS_MAX);
+            offsets = Arrays.copyOf(offsets, RETAINED_ARGUMENTS_MAX);
         }
     }
 
-    private void grow(int count) {
+    private void ensureCapacity(int count) {
         if (count <= slices.length) {
             return;
         }
         int old = slices.length;
-        int reservation = Math.max(count, Math.min(old * 2, KEPT_MAX));
-        slices = Arrays.copyOf(slices, reservation);
-        offsets = Arrays.copyOf(offsets, reservation);
-        for (int i = old; i < reservation; i++) {
+        int capacity = Math.max(count, Math.min(old * 2, RETAINED_ARGUMENTS_MAX));
+        slices = Arrays.copyOf(slices, capacity);
+        offsets = Arrays.copyOf(offsets, capacity);
+        for (int i = old; i < capacity; i++) {
             slices[i] = new Slice();
         }
     }
 
     /// Formats a number like C: whole numbers without a point, others with 17 digits.
-    private static String argument(double number) {
+    private static String formatNumber(double number) {
         long whole = (long) number;
         return whole == number ? Long.toString(whole) : LuaNumbers.format(number, 17);
     }

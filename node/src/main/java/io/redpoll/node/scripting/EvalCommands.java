@@ -28,13 +28,13 @@ import org.jspecify.annotations.Nullable;
 public final class EvalCommands implements Family {
     private final Scripts scripts;
     private final ScriptCache cache;
-    private final LongSupplier memoryMax;
+    private final LongSupplier memoryBytesMax;
 
-    /// @param memoryMax bytes that a script may use
-    public EvalCommands(Scripts scripts, ScriptCache cache, LongSupplier memoryMax) {
+    /// @param memoryBytesMax bytes that a script may use
+    public EvalCommands(Scripts scripts, ScriptCache cache, LongSupplier memoryBytesMax) {
         this.scripts = scripts;
         this.cache = cache;
-        this.memoryMax = memoryMax;
+        this.memoryBytesMax = memoryBytesMax;
     }
 
     @Override
@@ -53,12 +53,12 @@ public final class EvalCommands implements Family {
             .since("2.6.0", "Depends on the script.")
             .keyAccess(KeyAccess.EXCHANGES)
             .replicatesIf(this::evalMayWrite)
-            .preparedBy(call -> compiled(call, false))
+            .preparedBy(call -> precompileIfLong(call, false))
             .by(this::eval);
 
     /// Replies with what the script returns.
     void eval(Call call) {
-        run(call, cache.evaluate(call, call.at(1)), false);
+        run(call, cache.findOrCompile(call, call.at(1)), false);
     }
 
     final Command evalRo = reads(
@@ -69,12 +69,12 @@ public final class EvalCommands implements Family {
                     STALE)
             .does("Runs a read-only Lua script.")
             .since("7.0.0", "Depends on the script.")
-            .preparedBy(call -> compiled(call, true))
+            .preparedBy(call -> precompileIfLong(call, true))
             .by(this::evalRo);
 
     /// Replies with what the script returns.
     void evalRo(Call call) {
-        run(call, cache.evaluate(call, call.at(1)), true);
+        run(call, cache.findOrCompile(call, call.at(1)), true);
     }
 
     final Command evalsha = runs(
@@ -92,7 +92,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with what the script returns.
     void evalsha(Call call) {
-        run(call, cachedScript(call), false);
+        run(call, requireCachedScript(call), false);
     }
 
     final Command evalshaRo = reads(
@@ -107,51 +107,51 @@ public final class EvalCommands implements Family {
 
     /// Replies with what the script returns.
     void evalshaRo(Call call) {
-        run(call, cachedScript(call), true);
+        run(call, requireCachedScript(call), true);
     }
 
     /// If the script is long and not cached yet, compiles it on a worker thread, before any lock is taken. A short
     /// script takes less time to compile than the switch to another thread.
-    private Handler compiled(Call call, boolean mustRead) {
+    private Handler precompileIfLong(Call call, boolean isReadOnly) {
         var text = call.at(1);
         if (text.length() <= ScriptCache.COMPILED_ON_LOOP_BYTES_MAX) {
             return call.command().handler;
         }
-        var cached = cache.withText(call, text);
+        var cached = cache.findByText(call, text);
         if (cached == null && call.mayMoveToWorker()) {
             call.control().sendToMonitors(call);
             throw OffloadException.INSTANCE;
         }
-        var script = cached == null ? cache.evaluate(call, text) : cached;
-        return running -> run(running, script, mustRead);
+        var script = cached == null ? cache.findOrCompile(call, text) : cached;
+        return running -> run(running, script, isReadOnly);
     }
 
     private boolean evalMayWrite(Call call) {
         try {
-            return !ScriptCache.flags(call.at(1)).noWrites();
+            return !ScriptCache.parseFlags(call.at(1)).noWrites();
         } catch (CommandException e) {
             return true; // the command reports the error when it runs
         }
     }
 
     private boolean evalshaMayWrite(Call call) {
-        var script = cache.find(call.at(1));
+        var script = cache.findBySha(call.at(1));
         return script == null || !script.flags.noWrites();
     }
 
-    private Script cachedScript(Call call) {
-        var script = cache.find(call.at(1));
+    private Script requireCachedScript(Call call) {
+        var script = cache.findBySha(call.at(1));
         if (script == null) {
             throw CommandException.NO_SCRIPT;
         }
         return script;
     }
 
-    private void run(Call call, Script script, boolean mustRead) {
-        int keys = ScriptArguments.keys(call);
-        ScriptArguments.requireRoom(call, memoryMax.getAsLong());
+    private void run(Call call, Script script, boolean isReadOnly) {
+        int keys = ScriptArguments.parseKeyCount(call);
+        ScriptArguments.requireRoom(call, memoryBytesMax.getAsLong());
         script.markUsed();
-        scripts.run(call, script.sha, script.flags, mustRead, script.history, new Scripts.Body() {
+        scripts.run(call, script.sha1Hex, script.flags, isReadOnly, script.history, new Scripts.Body() {
             @Override
             public boolean isFunction() {
                 return false;
@@ -159,10 +159,10 @@ public final class EvalCommands implements Family {
 
             @Override
             public LuaRun begin(ScriptEngine engine) {
-                return engine.scriptRun(
-                        memoryMax.getAsLong(),
-                        ScriptArguments.strings(call, 3, 3 + keys),
-                        ScriptArguments.strings(call, 3 + keys, call.count()));
+                return engine.newScriptRun(
+                        memoryBytesMax.getAsLong(),
+                        ScriptArguments.toLuaStrings(call, 3, 3 + keys),
+                        ScriptArguments.toLuaStrings(call, 3 + keys, call.count()));
             }
 
             @Override
@@ -188,7 +188,7 @@ public final class EvalCommands implements Family {
         if (call.at(2).length() > ScriptCache.COMPILED_ON_LOOP_BYTES_MAX) {
             call.expectWork(Long.MAX_VALUE);
         }
-        call.reply().bulk(cache.load(call, call.at(2)).sha);
+        call.reply().bulk(cache.loadPermanently(call, call.at(2)).sha1Hex);
     }
 
     final Command scriptExists = runs("script|exists sha1 [sha1 ...]", NOSCRIPT)
@@ -201,7 +201,7 @@ public final class EvalCommands implements Family {
     void scriptExists(Call call) {
         call.reply().array(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
-            call.reply().integer(cache.find(call.at(i)) == null ? 0 : 1);
+            call.reply().integer(cache.findBySha(call.at(i)) == null ? 0 : 1);
         }
     }
 
@@ -212,7 +212,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with the script's text.
     void scriptShow(Call call) {
-        var found = cache.find(call.at(2));
+        var found = cache.findBySha(call.at(2));
         if (found == null) {
             throw CommandException.NO_SCRIPT;
         }

@@ -62,27 +62,27 @@ public final class FunctionCommands implements Family {
     private final Functions functions;
     private final Function<List<byte[]>, byte[]> serializer;
     private final PayloadParser parser;
-    private final LongSupplier memoryMax;
+    private final LongSupplier memoryBytesMax;
     private final ScheduledExecutorService timer;
 
     /// Slot migrations load one library at a time, because each load may take all free heap.
-    private final Lock migratedLoad = new ReentrantLock(true);
+    private final Lock migrationLoadLock = new ReentrantLock(true);
 
     /// @param serializer converts the source texts of libraries to the payload of FUNCTION DUMP
-    /// @param memoryMax how many bytes a function may use
+    /// @param memoryBytesMax how many bytes a function may use
     /// @param timer stops libraries that take too long to load
     public FunctionCommands(
             Scripts scripts,
             Functions functions,
             Function<List<byte[]>, byte[]> serializer,
             PayloadParser parser,
-            LongSupplier memoryMax,
+            LongSupplier memoryBytesMax,
             ScheduledExecutorService timer) {
         this.scripts = scripts;
         this.functions = functions;
         this.serializer = serializer;
         this.parser = parser;
-        this.memoryMax = memoryMax;
+        this.memoryBytesMax = memoryBytesMax;
         this.timer = timer;
     }
 
@@ -101,7 +101,7 @@ public final class FunctionCommands implements Family {
             .does("Calls a function of a library.")
             .since("7.0.0", "Depends on the function.")
             .keyAccess(KeyAccess.EXCHANGES)
-            .replicatesIf(this::mayWrite)
+            .replicatesIf(this::fcallMayWrite)
             .by(this::fcall);
 
     /// Replies with what the function returns.
@@ -124,23 +124,23 @@ public final class FunctionCommands implements Family {
         run(call, true);
     }
 
-    private boolean mayWrite(Call call) {
+    private boolean fcallMayWrite(Call call) {
         if (call.at(1).length() > Slice.TEXT_BYTES_MAX) {
             return true; // it will fail, as any name that is unknown
         }
         var name = call.at(1).toString();
-        var function = functionOf(functions.withFunction(name), name);
+        var function = findFunction(functions.findLibraryOfFunction(name), name);
         return function == null || !function.flags().noWrites();
     }
 
-    private static FunctionLibrary.@Nullable Function functionOf(@Nullable FunctionLibrary library, String name) {
+    private static FunctionLibrary.@Nullable Function findFunction(@Nullable FunctionLibrary library, String name) {
         return library == null ? null : library.functions().get(Ascii.toLowerCase(name));
     }
 
-    private void run(Call call, boolean mustRead) {
+    private void run(Call call, boolean isReadOnly) {
         while (true) {
             try {
-                findAndRun(call, mustRead);
+                findAndRun(call, isReadOnly);
                 return;
             } catch (LibraryRemovedException _) {
                 // The next attempt finds the new library, or fails.
@@ -148,23 +148,23 @@ public final class FunctionCommands implements Family {
         }
     }
 
-    private void findAndRun(Call call, boolean mustRead) {
+    private void findAndRun(Call call, boolean isReadOnly) {
         var name = call.at(1).toString();
-        var library = functions.withFunction(name);
-        var function = functionOf(library, name);
+        var library = functions.findLibraryOfFunction(name);
+        var function = findFunction(library, name);
         if (library == null || function == null) {
             throw CommandException.error("Function not found");
         }
         if (!call.at(2).isLong()) {
             throw CommandException.error("Bad number of keys provided");
         }
-        int keys = ScriptArguments.keys(call);
-        ScriptArguments.requireRoom(call, memoryMax.getAsLong());
+        int keys = ScriptArguments.parseKeyCount(call);
+        ScriptArguments.requireRoom(call, memoryBytesMax.getAsLong());
         requireLoaded(library);
         if (!call.isFromServer()) {
             ScriptQuota.requireRoomForVariables();
         }
-        scripts.run(call, function.name(), function.flags(), mustRead, function.history(), new Scripts.Body() {
+        scripts.run(call, function.name(), function.flags(), isReadOnly, function.history(), new Scripts.Body() {
             @Override
             public boolean isFunction() {
                 return true;
@@ -172,7 +172,7 @@ public final class FunctionCommands implements Family {
 
             @Override
             public LuaRun begin(ScriptEngine engine) {
-                return engine.functionRun(memoryMax.getAsLong());
+                return engine.newFunctionRun(memoryBytesMax.getAsLong());
             }
 
             @Override
@@ -181,9 +181,9 @@ public final class FunctionCommands implements Family {
                 if (!functions.contains(library)) {
                     throw new LibraryRemovedException();
                 }
-                library.memory().countIn(run);
-                var keyTable = LuaTable.of(run, ScriptArguments.strings(call, 3, 3 + keys));
-                var arguments = LuaTable.of(run, ScriptArguments.strings(call, 3 + keys, call.count()));
+                library.memory().chargeToRun(run);
+                var keyTable = LuaTable.of(run, ScriptArguments.toLuaStrings(call, 3, 3 + keys));
+                var arguments = LuaTable.of(run, ScriptArguments.toLuaStrings(call, 3 + keys, call.count()));
                 return LuaCalls.call(run, function.body(), keyTable, arguments);
             }
 
@@ -194,9 +194,9 @@ public final class FunctionCommands implements Family {
                     return;
                 }
                 try {
-                    long allocatedBytes = run.allocatedBytes() + ScriptArguments.bytes(call);
-                    if (library.memory().recordCall(allocatedBytes, functions.uncountedBytesMax())) {
-                        functions.enforceLimit();
+                    long allocatedBytes = run.allocatedBytes() + ScriptArguments.heapBytes(call);
+                    if (library.memory().recordCall(allocatedBytes, functions.unmeasuredBytesMax())) {
+                        functions.enforceMemoryLimit();
                     }
                 } finally {
                     library.lock().unlock();
@@ -212,7 +212,7 @@ public final class FunctionCommands implements Family {
     }
 
     private static void requireLoaded(FunctionLibrary library) {
-        if (library.memory().isEmpty()) {
+        if (library.memory().isUnloaded()) {
             throw CommandException.error("library " + library.name() + " uses too much memory: load it again");
         }
     }
@@ -240,12 +240,12 @@ public final class FunctionCommands implements Family {
             .does("Creates a library of functions from its source code.")
             .since("7.0.0", "O(1)")
             .tips("request_policy:all_shards", "response_policy:all_succeeded")
-            .preparedBy(this::functionLoaded)
-            .by(call -> functionLoaded(call).run(call));
+            .preparedBy(this::prepareFunctionLoad)
+            .by(call -> prepareFunctionLoad(call).run(call));
 
     /// Loads the library, and returns a handler that adds it and replies with its name. Journalled with REPLACE, so
     /// that the same record may be applied again.
-    private Handler functionLoaded(Call call) {
+    private Handler prepareFunctionLoad(Call call) {
         boolean mayReplace = false;
         for (int i = 2; i < call.count() - 1; i++) {
             if (!call.at(i).is("REPLACE")) {
@@ -254,11 +254,11 @@ public final class FunctionCommands implements Family {
             mayReplace = true;
         }
         call.expectWork(Long.MAX_VALUE); // a library's text is a program, and may take long
-        var library = load(call, call.at(call.count() - 1));
+        var library = loadLibrary(call, call.at(call.count() - 1));
         // It is not charged while the command waits for locks.
         Functions.requireRoom(Functions.heapBytes(library), heapBytesMax(call));
         boolean replaces = mayReplace;
-        return running -> add(running, library, replaces);
+        return running -> addLibrary(running, library, replaces);
     }
 
     private static int textBytesMax(Call call) {
@@ -267,19 +267,19 @@ public final class FunctionCommands implements Family {
 
     private long heapBytesMax(Call call) {
         if (call.data().isLoading()) {
-            return Functions.STORED_HEAP_BYTES_MAX;
+            return Functions.LOADING_HEAP_BYTES_MAX;
         }
-        return call.cannotBeRefused() ? Functions.ACCEPTED_HEAP_BYTES_MAX : functions.heapBytesMax();
+        return call.cannotBeRefused() ? Functions.REPLICATED_HEAP_BYTES_MAX : functions.heapBytesMax();
     }
 
     private void requireAcceptable(Call call, List<FunctionLibrary> libraries, boolean replacesAll) {
         Functions.requireRoom(functions.heapBytesWith(libraries, replacesAll), heapBytesMax(call));
         if (!replacesAll && !call.cannotBeRefused()) {
-            functions.requireKnownNames(libraries);
+            functions.requireNoHiddenNameClash(libraries);
         }
     }
 
-    private void add(Call call, FunctionLibrary library, boolean mayReplace) {
+    private void addLibrary(Call call, FunctionLibrary library, boolean mayReplace) {
         requireAcceptable(call, List.of(library), false);
         functions.add(library, mayReplace);
         var journal = call.journalAs(4);
@@ -291,22 +291,22 @@ public final class FunctionCommands implements Family {
         call.reply().bulk(library.name());
     }
 
-    private FunctionLibrary load(Call call, Slice source) {
+    private FunctionLibrary loadLibrary(Call call, Slice source) {
         if (!call.session().isSlotMigration()) {
-            return loadNow(call, source);
+            return compileLibrary(call, source);
         }
         if (!Uninterruptibles.tryLockUninterruptibly(
-                migratedLoad, LibraryLoader.MIGRATED_LOAD_MS_MAX, TimeUnit.MILLISECONDS)) {
-            throw LibraryLoader.timeout();
+                migrationLoadLock, LibraryLoader.MIGRATED_LOAD_MS_MAX, TimeUnit.MILLISECONDS)) {
+            throw LibraryLoader.timeoutError();
         }
         try {
-            return loadNow(call, source);
+            return compileLibrary(call, source);
         } finally {
-            migratedLoad.unlock();
+            migrationLoadLock.unlock();
         }
     }
 
-    private FunctionLibrary loadNow(Call call, Slice source) {
+    private FunctionLibrary compileLibrary(Call call, Slice source) {
         if (call.isFromServer()) {
             AcceptedCodeQuota.requireRoom(Math.min(source.length(), ACCEPTED_TEXT_BYTES_MAX));
         }
@@ -319,7 +319,7 @@ public final class FunctionCommands implements Family {
         }
         return call.isFromServer()
                 ? LibraryLoader.loadMigrated(text, scripts.engine(), timer)
-                : LibraryLoader.load(text, scripts.engine(), memoryMax.getAsLong(), timer);
+                : LibraryLoader.load(text, scripts.engine(), memoryBytesMax.getAsLong(), timer);
     }
 
     final Command functionDelete = writes("function|delete library-name", NOSCRIPT)
@@ -371,11 +371,11 @@ public final class FunctionCommands implements Family {
             .does("Restores libraries from the bytes of FUNCTION DUMP.")
             .since("7.0.0", "O(N) where N is the number of functions on the payload")
             .tips("request_policy:all_shards", "response_policy:all_succeeded")
-            .preparedBy(this::functionsRestored)
-            .by(call -> functionsRestored(call).run(call));
+            .preparedBy(this::prepareFunctionRestore)
+            .by(call -> prepareFunctionRestore(call).run(call));
 
     /// Loads the libraries, and returns a handler that adds all of them or none, and replies with OK.
-    private Handler functionsRestored(Call call) {
+    private Handler prepareFunctionRestore(Call call) {
         if (call.count() > 4) {
             throw CommandException.subcommandSyntaxError("function", call.at(1).toString());
         }
@@ -391,17 +391,17 @@ public final class FunctionCommands implements Family {
         long startedNs = System.nanoTime();
         parser.read(call.at(2), textBytesMax(call), text -> {
             if (!call.isFromServer() && System.nanoTime() - startedNs > RESTORE_NS_MAX) {
-                throw LibraryLoader.timeout();
+                throw LibraryLoader.timeoutError();
             }
-            var library = load(call, text);
+            var library = loadLibrary(call, text);
             libraries.add(library);
             heapBytes[0] += Functions.heapBytes(library);
             Functions.requireRoom(heapBytes[0], heapBytesMax(call));
         });
-        return running -> restore(running, libraries, flushes, replaces);
+        return running -> restoreLibraries(running, libraries, flushes, replaces);
     }
 
-    private void restore(Call call, List<FunctionLibrary> libraries, boolean flushes, boolean replaces) {
+    private void restoreLibraries(Call call, List<FunctionLibrary> libraries, boolean flushes, boolean replaces) {
         requireAcceptable(call, libraries, flushes);
         if (flushes) {
             functions.replaceAll(libraries);
@@ -440,8 +440,10 @@ public final class FunctionCommands implements Family {
                 matching.add(library);
             }
         }
-        int lengthMax =
-                matching.stream().mapToInt(FunctionLibrary::nameLengthMax).max().orElse(0);
+        int lengthMax = matching.stream()
+                .mapToInt(FunctionLibrary::longestFunctionNameLength)
+                .max()
+                .orElse(0);
         call.memory().reserveHeap(lengthMax); // for the bytes of one name at a time
         call.reply().array(matching.size());
         for (var library : matching) {
@@ -498,8 +500,8 @@ public final class FunctionCommands implements Family {
             reply.bulk("name");
             reply.bulk(running.name);
             reply.bulk("command");
-            reply.array(running.command.size());
-            running.command.forEach(reply::bulk);
+            reply.array(running.commandArguments.size());
+            running.commandArguments.forEach(reply::bulk);
             reply.bulk("duration_ms");
             reply.integer((System.nanoTime() - running.startedNs) / 1_000_000);
         }
@@ -510,7 +512,7 @@ public final class FunctionCommands implements Family {
         reply.bulk("libraries_count");
         reply.integer(functions.libraryCount());
         reply.bulk("functions_count");
-        reply.integer(functions.count());
+        reply.integer(functions.functionCount());
     }
 
     final Command functionKill = runs("function|kill", NOSCRIPT, ALLOW_BUSY)

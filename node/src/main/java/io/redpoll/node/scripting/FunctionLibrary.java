@@ -42,12 +42,12 @@ record FunctionLibrary(
     }
 
     /// The length of the longest name of a function.
-    int nameLengthMax() {
+    int longestFunctionNameLength() {
         return functions.keySet().stream().mapToInt(String::length).max().orElse(0);
     }
 
     /// A copy without code and variables, which can be listed and saved, but not called.
-    FunctionLibrary unloaded() {
+    FunctionLibrary unloadedCopy() {
         var entries = new LinkedHashMap<>(functions);
         entries.replaceAll((_, function) -> new Function(
                 function.name, new HostFunction(_ -> {}), function.flags, function.description, function.history));

@@ -26,27 +26,27 @@ public final class Functions {
     private record Loaded(Map<String, FunctionLibrary> libraries, Map<String, FunctionLibrary> byFunction) {}
 
     /// The heap memory that all libraries together may use. The rest of their share is for what they add until they
-    /// are [measured again][#uncountedBytesMax()].
+    /// are [measured again][#unmeasuredBytesMax()].
     static final long HEAP_BYTES_MAX = Math.min(32L << 20, HeapBudget.FUNCTIONS.bytesMax() / 5 * 4);
 
     /// Like [#HEAP_BYTES_MAX], with those from a master, whose commands need the rest.
-    static final long ACCEPTED_HEAP_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
+    static final long REPLICATED_HEAP_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
 
     /// Like [#HEAP_BYTES_MAX], while files are loaded: up to the first limit with functions, and then only as texts.
-    static final long STORED_FUNCTIONS_BYTES_MAX = Runtime.getRuntime().maxMemory() / 2;
+    static final long LOADING_COMPILED_BYTES_MAX = Runtime.getRuntime().maxMemory() / 2;
 
-    static final long STORED_HEAP_BYTES_MAX = Runtime.getRuntime().maxMemory() / 3 * 2;
+    static final long LOADING_HEAP_BYTES_MAX = Runtime.getRuntime().maxMemory() / 3 * 2;
 
     /// How much calls may add to all libraries together, even if those from a master or a file exceed the limit.
-    private static final long GROWTH_BYTES_MIN = HEAP_BYTES_MAX / 8;
+    private static final long GROWTH_ALLOWANCE_BYTES = HEAP_BYTES_MAX / 8;
 
-    private static final int LIBRARY_HEAP_BYTES = 2048;
-    private static final int UNCOUNTED_BYTES_MAX = 1 << 20;
+    private static final int LIBRARY_OVERHEAD_BYTES = 2048;
+    private static final int UNMEASURED_BYTES_MAX = 1 << 20;
 
-    private final HeapAccount heap = HeapBudget.FUNCTIONS.openAccount();
+    private final HeapAccount heapAccount = HeapBudget.FUNCTIONS.openAccount();
     /// The heap memory of the libraries that were removed during a call, by their locks.
     @GuardedBy("this")
-    private final Map<ReentrantLock, Long> removedBytes = new HashMap<>();
+    private final Map<ReentrantLock, Long> removedLibraryBytesByLock = new HashMap<>();
 
     @GuardedBy("this")
     private Loaded current = new Loaded(new LinkedHashMap<>(), new HashMap<>());
@@ -60,7 +60,7 @@ public final class Functions {
     private long librariesBytes;
 
     /// The present libraries, which no change affects.
-    private Loaded loaded() {
+    private Loaded currentSnapshot() {
         var loaded = snapshot;
         return loaded == null ? publishSnapshot() : loaded;
     }
@@ -74,11 +74,13 @@ public final class Functions {
     synchronized long heapBytesMax() {
         forgetEndedCalls();
         return HEAP_BYTES_MAX
-                - removedBytes.values().stream().mapToLong(Long::longValue).sum();
+                - removedLibraryBytesByLock.values().stream()
+                        .mapToLong(Long::longValue)
+                        .sum();
     }
 
     private synchronized void forgetEndedCalls() {
-        removedBytes.keySet().removeIf(lock -> !lock.isLocked() || lock.isHeldByCurrentThread());
+        removedLibraryBytesByLock.keySet().removeIf(lock -> !lock.isLocked() || lock.isHeldByCurrentThread());
     }
 
     /// The heap memory of all libraries after some have been added.
@@ -100,8 +102,8 @@ public final class Functions {
     /// Checks that a client's libraries cannot take the name of a function that a later start finds in a kept text.
     ///
     /// @throws CommandException if a library is kept without its functions, unless no added text is new
-    void requireKnownNames(List<FunctionLibrary> added) {
-        var present = loaded().libraries;
+    void requireNoHiddenNameClash(List<FunctionLibrary> added) {
+        var present = currentSnapshot().libraries;
         var unknown = new HashMap<>(present);
         unknown.values().removeIf(library -> !library.functions().isEmpty());
         added.forEach(library -> unknown.remove(library.name()));
@@ -126,34 +128,34 @@ public final class Functions {
     }
 
     static long heapBytes(FunctionLibrary library) {
-        return LIBRARY_HEAP_BYTES
+        return LIBRARY_OVERHEAD_BYTES
                 + library.name().length()
                 + library.code().length()
-                + library.memory().bytes();
+                + library.memory().measuredBytes();
     }
 
     /// How much the calls of one library may allocate before its memory is measured again.
-    long uncountedBytesMax() {
-        return uncountedBytesMax(libraryCount());
+    long unmeasuredBytesMax() {
+        return unmeasuredBytesMax(libraryCount());
     }
 
-    private static long uncountedBytesMax(int libraries) {
-        return Math.min(UNCOUNTED_BYTES_MAX, HEAP_BYTES_MAX / 4 / Math.max(1, libraries));
+    private static long unmeasuredBytesMax(int libraries) {
+        return Math.min(UNMEASURED_BYTES_MAX, HEAP_BYTES_MAX / 4 / Math.max(1, libraries));
     }
 
     /// Called when the memory of a library was measured again. If the libraries use too much together, those that
     /// have grown most are unloaded.
-    synchronized void enforceLimit() {
+    synchronized void enforceMemoryLimit() {
         librariesBytes = heapBytes(libraries());
         updateAccount();
         long bytesMax = heapBytesMax();
-        while (librariesBytes > bytesMax && grownBytesOfAll() > GROWTH_BYTES_MIN) {
+        while (librariesBytes > bytesMax && totalGrownBytes() > GROWTH_ALLOWANCE_BYTES) {
             var largest = Collections.max(libraries(), Comparator.comparingLong(Functions::grownBytes));
-            change(List.of(largest.unloaded()), List.of(), true);
+            applyChange(List.of(largest.unloadedCopy()), List.of(), true);
         }
     }
 
-    private long grownBytesOfAll() {
+    private long totalGrownBytes() {
         return libraries().stream().mapToLong(Functions::grownBytes).sum();
     }
 
@@ -163,7 +165,7 @@ public final class Functions {
 
     private synchronized void updateAccount() {
         int count = current.libraries.size();
-        heap.charge(librariesBytes + count * uncountedBytesMax(count) - heap.usedBytes());
+        heapAccount.charge(librariesBytes + count * unmeasuredBytesMax(count) - heapAccount.usedBytes());
     }
 
     /// Adds a library.
@@ -173,16 +175,16 @@ public final class Functions {
         if (!mayReplace && current.libraries.containsKey(library.name())) {
             throw CommandException.error("Library '" + library.name() + "' already exists");
         }
-        change(List.of(library), List.of(), true);
+        applyChange(List.of(library), List.of(), true);
     }
 
     /// Adds all libraries, or none.
     synchronized void addAll(List<FunctionLibrary> libraries, boolean mayReplace) {
-        change(libraries, List.of(), mayReplace);
+        applyChange(libraries, List.of(), mayReplace);
     }
 
     synchronized void replaceAll(List<FunctionLibrary> libraries) {
-        change(libraries, current.libraries.keySet(), false);
+        applyChange(libraries, current.libraries.keySet(), false);
     }
 
     /// Removes a library.
@@ -190,29 +192,29 @@ public final class Functions {
     /// @return whether it existed
     synchronized boolean remove(String name) {
         boolean existed = current.libraries.containsKey(name);
-        change(List.of(), List.of(name), false);
+        applyChange(List.of(), List.of(name), false);
         return existed;
     }
 
-    private synchronized void change(List<FunctionLibrary> added, Collection<String> removed, boolean mayReplace) {
-        var incoming = index(added, mayReplace);
+    private synchronized void applyChange(List<FunctionLibrary> added, Collection<String> removed, boolean mayReplace) {
+        var incoming = indexLibraries(added, mayReplace);
         var outgoing = new HashSet<>(removed);
         for (var name : incoming.libraries.keySet()) {
             if (outgoing.add(name) && !mayReplace && current.libraries.containsKey(name)) {
-                throw exists("Library", name);
+                throw alreadyExistsError("Library", name);
             }
         }
         for (var name : incoming.byFunction.keySet()) {
             var owner = current.byFunction.get(name);
             if (owner != null && !outgoing.contains(owner.name())) {
-                throw exists("Function", name);
+                throw alreadyExistsError("Function", name);
             }
         }
         if (snapshot != null) {
             current = new Loaded(new LinkedHashMap<>(current.libraries), new HashMap<>(current.byFunction));
             snapshot = null;
         }
-        existingLibraries(outgoing).forEach(this::forget);
+        existingLibraries(outgoing).forEach(this::unregisterLibrary);
         current.libraries.putAll(incoming.libraries);
         current.byFunction.putAll(incoming.byFunction);
         librariesBytes += heapBytes(incoming.libraries.values());
@@ -220,12 +222,12 @@ public final class Functions {
         updateAccount();
     }
 
-    private synchronized void forget(FunctionLibrary library) {
+    private synchronized void unregisterLibrary(FunctionLibrary library) {
         current.libraries.remove(library.name());
         library.functions().keySet().forEach(current.byFunction::remove);
         librariesBytes -= heapBytes(library);
         if (library.lock().isLocked()) {
-            removedBytes.merge(library.lock(), heapBytes(library), Math::max);
+            removedLibraryBytesByLock.merge(library.lock(), heapBytes(library), Math::max);
         }
     }
 
@@ -233,15 +235,15 @@ public final class Functions {
     ///
     /// @throws CommandException if two libraries or two functions have the same name
     static void requireDistinct(List<FunctionLibrary> libraries) {
-        index(libraries, false);
+        indexLibraries(libraries, false);
     }
 
     /// @param mayReplace whether a library may replace an earlier one in the list
-    private static Loaded index(List<FunctionLibrary> added, boolean mayReplace) {
+    private static Loaded indexLibraries(List<FunctionLibrary> added, boolean mayReplace) {
         var libraries = new LinkedHashMap<String, FunctionLibrary>();
         for (var library : added) {
             if (libraries.remove(library.name()) != null && !mayReplace) {
-                throw exists("Library", library.name());
+                throw alreadyExistsError("Library", library.name());
             }
             libraries.put(library.name(), library);
         }
@@ -249,14 +251,14 @@ public final class Functions {
         for (var library : libraries.values()) {
             for (var name : library.functions().keySet()) {
                 if (byFunction.put(name, library) != null) {
-                    throw exists("Function", name);
+                    throw alreadyExistsError("Function", name);
                 }
             }
         }
         return new Loaded(libraries, byFunction);
     }
 
-    private static CommandException exists(String kind, String name) {
+    private static CommandException alreadyExistsError(String kind, String name) {
         return CommandException.error(kind + " " + name + " already exists");
     }
 
@@ -265,27 +267,27 @@ public final class Functions {
     }
 
     Collection<FunctionLibrary> libraries() {
-        return loaded().libraries.values();
+        return currentSnapshot().libraries.values();
     }
 
     /// Whether the library has not been deleted, replaced or unloaded.
     boolean contains(FunctionLibrary library) {
-        var present = loaded().libraries.get(library.name());
+        var present = currentSnapshot().libraries.get(library.name());
         return present != null && present.memory() == library.memory();
     }
 
     /// The library that contains a function, by the function's name in any case; null if there is none.
     @Nullable
-    FunctionLibrary withFunction(String name) {
-        return loaded().byFunction.get(Ascii.toLowerCase(name));
+    FunctionLibrary findLibraryOfFunction(String name) {
+        return currentSnapshot().byFunction.get(Ascii.toLowerCase(name));
     }
 
-    public int count() {
-        return loaded().byFunction.size();
+    public int functionCount() {
+        return currentSnapshot().byFunction.size();
     }
 
     public int libraryCount() {
-        return loaded().libraries.size();
+        return currentSnapshot().libraries.size();
     }
 
     /// The total size of the [#texts()].
@@ -298,7 +300,7 @@ public final class Functions {
     /// The source texts of all libraries, in the order in which they were loaded; FUNCTION LOAD accepts them. They
     /// must not be changed.
     public List<byte[]> texts() {
-        return loaded().libraries.values().stream()
+        return currentSnapshot().libraries.values().stream()
                 .map(library -> library.code().bytes())
                 .toList();
     }

@@ -40,17 +40,17 @@ final class LibraryLoader {
     private static final long ACCEPTED_BYTES_MAX = 5 * Runtime.getRuntime().maxMemory();
 
     /// The approximate heap memory of a function's entry, without its texts and its code.
-    private static final int ENTRY_HEAP_BYTES = 400;
+    private static final int FUNCTION_OVERHEAD_BYTES = 400;
 
-    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_]+");
-    private static final String NAME_RULE =
+    private static final Pattern NAME_PATTERN = Pattern.compile("[A-Za-z0-9_]+");
+    private static final String INVALID_NAME_MESSAGE =
             " can only contain letters, numbers, or underscores(_) and must be at least one character long";
-    private static final String REGISTER = "redis.register_function";
+    private static final String REGISTER_FUNCTION_NAME = "redis.register_function";
 
     private final Map<String, FunctionLibrary.Function> functions = new LinkedHashMap<>();
 
     /// Whether another server, or this one before a restart, has accepted the library.
-    private final boolean isAccepted;
+    private final boolean wasAlreadyAccepted;
 
     /// Null without a time limit.
     private final @Nullable ScheduledExecutorService timer;
@@ -58,10 +58,10 @@ final class LibraryLoader {
     private boolean acceptsRegistrations = true;
 
     /// The heap memory of the registered functions' entries, with their names and descriptions.
-    private long entryBytes;
+    private long functionMetadataBytes;
 
-    private LibraryLoader(boolean isAccepted, @Nullable ScheduledExecutorService timer) {
-        this.isAccepted = isAccepted;
+    private LibraryLoader(boolean wasAlreadyAccepted, @Nullable ScheduledExecutorService timer) {
+        this.wasAlreadyAccepted = wasAlreadyAccepted;
         this.timer = timer;
     }
 
@@ -83,7 +83,7 @@ final class LibraryLoader {
     static FunctionLibrary loadOrKeepText(LuaString text, ScriptEngine engine, Functions existing) {
         try {
             var library = loadAccepted(text, engine);
-            if (existing.heapBytesWith(List.of(library), false) <= Functions.STORED_FUNCTIONS_BYTES_MAX) {
+            if (existing.heapBytesWith(List.of(library), false) <= Functions.LOADING_COMPILED_BYTES_MAX) {
                 return library;
             }
         } catch (CommandException e) {
@@ -93,7 +93,7 @@ final class LibraryLoader {
         }
         LOG.warning("The heap has no room to load a library. Its text is kept, but FUNCTION LIST shows it without"
                 + " functions until you load it again, or restart with more memory");
-        return textOnly(text);
+        return textOnlyLibrary(text);
     }
 
     /// @param timer stops the library's code if loading takes too long
@@ -102,13 +102,13 @@ final class LibraryLoader {
         return new LibraryLoader(false, timer).load(text, engine, memoryMax);
     }
 
-    static CommandException timeout() {
+    static CommandException timeoutError() {
         return CommandException.error("Error registering functions: FUNCTION LOAD timeout");
     }
 
-    private static FunctionLibrary textOnly(LuaString text) {
+    private static FunctionLibrary textOnlyLibrary(LuaString text) {
         return new FunctionLibrary(
-                nameIn(text, firstLineEnd(text)),
+                parseLibraryName(text, firstLineEnd(text)),
                 text,
                 Map.of(),
                 new ReentrantLock(),
@@ -127,7 +127,7 @@ final class LibraryLoader {
         return end;
     }
 
-    private static String nameIn(LuaString text, int end) {
+    private static String parseLibraryName(LuaString text, int end) {
         var line = text.substring(0, end).toString();
         if (!line.startsWith("#!")) {
             throw CommandException.error("Missing library metadata");
@@ -149,8 +149,8 @@ final class LibraryLoader {
         if (name == null) {
             throw CommandException.error("Library name was not given");
         }
-        if (!NAME.matcher(name).matches()) {
-            throw CommandException.error("Library names" + NAME_RULE);
+        if (!NAME_PATTERN.matcher(name).matches()) {
+            throw CommandException.error("Library names" + INVALID_NAME_MESSAGE);
         }
         var engine = words.getFirst().substring("#!".length());
         if (!engine.equalsIgnoreCase("lua")) {
@@ -165,25 +165,25 @@ final class LibraryLoader {
     }
 
     private FunctionLibrary load(LuaString text, ScriptEngine engine, long memoryMax) {
-        if (isAccepted) {
+        if (wasAlreadyAccepted) {
             AcceptedCodeQuota.requireRoom(text.length());
         }
         int bodyStart = firstLineEnd(text);
-        var name = nameIn(text, bodyStart);
+        var name = parseLibraryName(text, bodyStart);
         LuaCode code;
         try {
-            code = ScriptQuota.compile(text.substring(bodyStart, text.length()), "@user_function", isAccepted);
+            code = ScriptQuota.compile(text.substring(bodyStart, text.length()), "@user_function", wasAlreadyAccepted);
         } catch (LuaSyntaxError error) {
             throw CommandException.error("Error compiling function: " + error.text());
         }
-        var run = engine.loadingRun(memoryMax, new HostFunction(this::register));
+        var run = engine.newLoadingRun(memoryMax, new HostFunction(this::registerFunction));
         var accepted = new AcceptedCodeQuota();
-        if (isAccepted) {
+        if (wasAlreadyAccepted) {
             run.setQuota(accepted, 0);
         } else {
             engine.quota.begin(run);
         }
-        long limitMs = isAccepted ? MIGRATED_LOAD_MS_MAX : LOAD_MS_MAX;
+        long limitMs = wasAlreadyAccepted ? MIGRATED_LOAD_MS_MAX : LOAD_MS_MAX;
         var end = timer == null ? null : timer.schedule(run::stop, limitMs, TimeUnit.MILLISECONDS);
         try {
             code.execute(run);
@@ -191,15 +191,15 @@ final class LibraryLoader {
             if (accepted.hasRefused()) {
                 throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
-            throw CommandException.ofLatin1("ERR Error registering functions: " + ScriptEngine.message(error));
+            throw CommandException.ofLatin1("ERR Error registering functions: " + ScriptEngine.errorMessage(error));
         } catch (LuaStopped stopped) {
-            throw timeout();
+            throw timeoutError();
         } finally {
             if (end != null) {
                 end.cancel(false);
             }
-            engine.quota.end();
-            accepted.end();
+            engine.quota.releaseAll();
+            accepted.releaseAll();
             acceptsRegistrations = false;
         }
         if (functions.isEmpty()) {
@@ -212,42 +212,42 @@ final class LibraryLoader {
                 text,
                 functions,
                 new ReentrantLock(),
-                new LibraryMemory(bodies, entryBytes),
+                new LibraryMemory(bodies, functionMetadataBytes),
                 new CapturedVariables(bodies));
     }
 
-    private void register(HostCall call) {
+    private void registerFunction(HostCall call) {
         if (call.count() < 1 || call.count() > 2) {
-            throw raise(call, "wrong number of arguments to " + REGISTER);
+            throw luaError(call, "wrong number of arguments to " + REGISTER_FUNCTION_NAME);
         }
         if (!acceptsRegistrations) {
-            throw raise(call, REGISTER + " can only be called on FUNCTION LOAD command");
+            throw luaError(call, REGISTER_FUNCTION_NAME + " can only be called on FUNCTION LOAD command");
         }
-        var function = call.count() == 1 ? named(call) : positional(call);
-        if (!NAME.matcher(function.name()).matches()) {
-            throw raise(call, "Library names" + NAME_RULE); // the same words as in Redis
+        var function = call.count() == 1 ? parseNamedArguments(call) : parsePositionalArguments(call);
+        if (!NAME_PATTERN.matcher(function.name()).matches()) {
+            throw luaError(call, "Library names" + INVALID_NAME_MESSAGE); // the same words as in Redis
         }
         if (functions.putIfAbsent(Ascii.toLowerCase(function.name()), function) != null) {
-            throw raise(call, "Function already exists in the library");
+            throw luaError(call, "Function already exists in the library");
         }
     }
 
-    private FunctionLibrary.Function positional(HostCall call) {
+    private FunctionLibrary.Function parsePositionalArguments(HostCall call) {
         var name = call.run().asString(call.at(1));
         if (name == null) {
-            throw raise(call, "first argument to " + REGISTER + " must be a string");
+            throw luaError(call, "first argument to " + REGISTER_FUNCTION_NAME + " must be a string");
         }
         if (!(call.at(2) instanceof LuaFunction body)) {
-            throw raise(call, "second argument to " + REGISTER + " must be a function");
+            throw luaError(call, "second argument to " + REGISTER_FUNCTION_NAME + " must be a function");
         }
-        return entry(call, name, body, ScriptFlags.NONE, null);
+        return createFunction(call, name, body, ScriptFlags.NONE, null);
     }
 
-    private FunctionLibrary.Function named(HostCall call) {
+    private FunctionLibrary.Function parseNamedArguments(HostCall call) {
         if (!(call.at(1) instanceof LuaTable given)) {
-            throw raise(
+            throw luaError(
                     call,
-                    "calling " + REGISTER
+                    "calling " + REGISTER_FUNCTION_NAME
                             + " with a single argument is only applicable to Lua table (representing named arguments).");
         }
         @Nullable LuaString name = null;
@@ -256,70 +256,73 @@ final class LibraryLoader {
         var flags = ScriptFlags.NONE;
         for (int slot = given.nextSlot(-1); slot >= 0; slot = given.nextSlot(slot)) {
             if (!(given.keyAt(slot) instanceof LuaString key)) {
-                throw raise(call, "named argument key given to " + REGISTER + " is not a string");
+                throw luaError(call, "named argument key given to " + REGISTER_FUNCTION_NAME + " is not a string");
             }
             var value = given.valueAt(slot);
             switch (ScriptEngine.toLatin1(key)) {
-                case "function_name" -> name = string(call, key, value);
-                case "description" -> description = string(call, key, value);
+                case "function_name" -> name = requireString(call, key, value);
+                case "description" -> description = requireString(call, key, value);
                 case "callback" -> {
                     if (!(value instanceof LuaFunction function)) {
-                        throw raise(call, "callback argument given to " + REGISTER + " must be a function");
+                        throw luaError(
+                                call, "callback argument given to " + REGISTER_FUNCTION_NAME + " must be a function");
                     }
                     body = function;
                 }
-                case "flags" -> flags = flags(call, value);
-                default -> throw raise(call, "unknown argument given to " + REGISTER);
+                case "flags" -> flags = parseFlags(call, value);
+                default -> throw luaError(call, "unknown argument given to " + REGISTER_FUNCTION_NAME);
             }
         }
         if (name == null) {
-            throw raise(call, REGISTER + " must get a function name argument");
+            throw luaError(call, REGISTER_FUNCTION_NAME + " must get a function name argument");
         }
         if (body == null) {
-            throw raise(call, REGISTER + " must get a callback argument");
+            throw luaError(call, REGISTER_FUNCTION_NAME + " must get a callback argument");
         }
-        return entry(call, name, body, flags, description);
+        return createFunction(call, name, body, flags, description);
     }
 
-    private FunctionLibrary.Function entry(
+    private FunctionLibrary.Function createFunction(
             HostCall call, LuaString name, LuaFunction body, ScriptFlags flags, @Nullable LuaString description) {
         // A name is also kept in lower case. Decoding it as UTF-8 could take four times its size.
-        long bytes = ENTRY_HEAP_BYTES + 2L * name.length() + (description == null ? 0 : description.length());
-        if (!isAccepted && entryBytes + bytes > Functions.HEAP_BYTES_MAX) {
-            throw raise(call, "the functions' names and descriptions take too much memory");
+        long bytes = FUNCTION_OVERHEAD_BYTES + 2L * name.length() + (description == null ? 0 : description.length());
+        if (!wasAlreadyAccepted && functionMetadataBytes + bytes > Functions.HEAP_BYTES_MAX) {
+            throw luaError(call, "the functions' names and descriptions take too much memory");
         }
         call.run().keepFunction(body, bytes);
-        entryBytes += bytes;
+        functionMetadataBytes += bytes;
         return new FunctionLibrary.Function(
                 new String(name.bytes(), StandardCharsets.ISO_8859_1), body, flags, description, new ScriptHistory());
     }
 
-    private static LuaString string(HostCall call, LuaString key, @Nullable Object value) {
+    private static LuaString requireString(HostCall call, LuaString key, @Nullable Object value) {
         if (value instanceof LuaString text) {
             return text;
         }
-        throw raise(call, key + " argument given to " + REGISTER + " must be a string");
+        throw luaError(call, key + " argument given to " + REGISTER_FUNCTION_NAME + " must be a string");
     }
 
-    private static ScriptFlags flags(HostCall call, @Nullable Object value) {
+    private static ScriptFlags parseFlags(HostCall call, @Nullable Object value) {
         if (!(value instanceof LuaTable table)) {
-            throw raise(call, "flags argument to " + REGISTER + " must be a table representing function flags");
+            throw luaError(
+                    call,
+                    "flags argument to " + REGISTER_FUNCTION_NAME + " must be a table representing function flags");
         }
         var flags = ScriptFlags.NONE;
         for (int i = 1; table.get(i) != null; i++) {
             if (!(table.get(i) instanceof LuaString word)) {
-                throw raise(call, "unknown flag given");
+                throw luaError(call, "unknown flag given");
             }
             try {
                 flags = flags.withFlag(ScriptEngine.toLatin1(word));
             } catch (IllegalArgumentException unknown) {
-                throw raise(call, "unknown flag given");
+                throw luaError(call, "unknown flag given");
             }
         }
         return flags;
     }
 
-    private static LuaError raise(HostCall call, String message) {
-        return RedisLibrary.raise(call, message);
+    private static LuaError luaError(HostCall call, String message) {
+        return RedisLibrary.luaError(call, message);
     }
 }

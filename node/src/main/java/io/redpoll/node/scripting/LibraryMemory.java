@@ -7,66 +7,68 @@ import java.util.List;
 /// The heap memory of a library: its code and the variables that its functions share, which each call may enlarge.
 /// Changed by the thread that holds the library's lock; any thread may read it.
 final class LibraryMemory {
-    private final long entryBytes;
-    private final long loadedBytes;
+    private final long functionMetadataBytes;
+    private final long initialBytes;
     private final List<LuaFunction> functions;
-    private long uncountedBytes;
-    private volatile long bytes;
+    private long unmeasuredBytes;
+    private volatile long measuredBytes;
 
-    /// @param entryBytes the memory of the functions' names and descriptions
-    LibraryMemory(List<LuaFunction> functions, long entryBytes) {
+    /// @param functionMetadataBytes the memory of the functions' names and descriptions
+    LibraryMemory(List<LuaFunction> functions, long functionMetadataBytes) {
         this.functions = functions;
-        this.entryBytes = entryBytes;
-        this.loadedBytes = entryBytes + LuaRun.reachableBytesOf(functions, Functions.ACCEPTED_HEAP_BYTES_MAX);
-        this.bytes = loadedBytes;
+        this.functionMetadataBytes = functionMetadataBytes;
+        this.initialBytes =
+                functionMetadataBytes + LuaRun.reachableBytesOf(functions, Functions.REPLICATED_HEAP_BYTES_MAX);
+        this.measuredBytes = initialBytes;
     }
 
-    private LibraryMemory(long entryBytes, long loadedBytes) {
+    private LibraryMemory(long functionMetadataBytes, long initialBytes) {
         this.functions = List.of();
-        this.entryBytes = entryBytes;
-        this.loadedBytes = loadedBytes;
-        this.bytes = loadedBytes;
+        this.functionMetadataBytes = functionMetadataBytes;
+        this.initialBytes = initialBytes;
+        this.measuredBytes = initialBytes;
     }
 
-    /// Whether the library was [unloaded][FunctionLibrary#unloaded()].
-    boolean isEmpty() {
+    /// Whether the library was [unloaded][FunctionLibrary#unloadedCopy()].
+    boolean isUnloaded() {
         return functions.isEmpty();
     }
 
     /// The memory that still counts if the library is unloaded.
     LibraryMemory withoutFunctions() {
-        return new LibraryMemory(entryBytes, loadedBytes);
+        return new LibraryMemory(functionMetadataBytes, initialBytes);
     }
 
     /// The result of the last measurement, but at least the size after loading: a replica or a restart needs that
     /// much.
-    long bytes() {
-        return bytes;
+    long measuredBytes() {
+        return measuredBytes;
     }
 
-    /// The part of [#bytes()] that calls have added.
+    /// The part of [#measuredBytes()] that calls have added.
     long grownBytes() {
-        return bytes - loadedBytes;
+        return measuredBytes - initialBytes;
     }
 
     /// Called before a function runs. It could otherwise hide memory in variables that only other functions reach.
-    void countIn(LuaRun run) {
+    void chargeToRun(LuaRun run) {
         run.setKeptFunctions(functions);
     }
 
     /// Called after a function has run.
     ///
     /// @param allocatedBytes the memory of the run and of its arguments
-    /// @param uncountedBytesMax how much its calls may allocate, including garbage, before it is measured again
+    /// @param unmeasuredBytesMax how much its calls may allocate, including garbage, before it is measured again
     /// @return whether the memory was measured again
-    boolean recordCall(long allocatedBytes, long uncountedBytesMax) {
-        uncountedBytes += allocatedBytes;
-        if (uncountedBytes <= uncountedBytesMax) {
+    boolean recordCall(long allocatedBytes, long unmeasuredBytesMax) {
+        unmeasuredBytes += allocatedBytes;
+        if (unmeasuredBytes <= unmeasuredBytesMax) {
             return false;
         }
-        uncountedBytes = 0;
-        bytes = Math.max(
-                loadedBytes, entryBytes + LuaRun.reachableBytesOf(functions, loadedBytes + Functions.HEAP_BYTES_MAX));
+        unmeasuredBytes = 0;
+        measuredBytes = Math.max(
+                initialBytes,
+                functionMetadataBytes + LuaRun.reachableBytesOf(functions, initialBytes + Functions.HEAP_BYTES_MAX));
         return true;
     }
 }

@@ -28,7 +28,7 @@ public final class LibraryStorage implements StoredLibraries {
     @Override
     public void restore(byte[] text) {
         var library = LibraryLoader.loadOrKeepText(LuaString.wrap(text), scripts.engine(), functions);
-        Functions.requireRoom(functions.heapBytesWith(List.of(library), false), Functions.STORED_HEAP_BYTES_MAX);
+        Functions.requireRoom(functions.heapBytesWith(List.of(library), false), Functions.LOADING_HEAP_BYTES_MAX);
         functions.add(library, true);
     }
 
@@ -45,7 +45,7 @@ public final class LibraryStorage implements StoredLibraries {
         for (var text : texts) {
             libraries.add(LibraryLoader.loadAccepted(LuaString.wrap(text), scripts.engine()));
             heapBytes += Functions.heapBytes(libraries.getLast());
-            Functions.requireRoom(heapBytes, Functions.ACCEPTED_HEAP_BYTES_MAX);
+            Functions.requireRoom(heapBytes, Functions.REPLICATED_HEAP_BYTES_MAX);
         }
         Functions.requireDistinct(libraries);
         return () -> functions.replaceAll(libraries);

@@ -22,60 +22,60 @@ import org.jspecify.annotations.Nullable;
 /// were written by this node, so only the number of values is checked. Used by one thread.
 final class LuaReplyReader {
     private static final LuaString STATUS_OK = LuaString.of("OK");
-    private static final LuaString IGNORE = LuaString.of("ignore_error_stats_update");
+    private static final LuaString IGNORE_ERROR_STATS = LuaString.of("ignore_error_stats_update");
     /// the length of `txt:`
-    private static final int FORMAT_BYTES = 4;
+    private static final int VERBATIM_PREFIX_BYTES = 4;
 
     /// The heap memory of a value without its bytes, and the further memory of one that becomes a table.
-    private static final int VALUE_BYTES = 40;
+    private static final int VALUE_OVERHEAD_BYTES = 40;
 
-    private static final int TABLE_BYTES = 120;
+    private static final int TABLE_OVERHEAD_BYTES = 120;
 
-    private long at;
-    private long end;
+    private long nextAddress;
+    private long endAddress;
 
     /// The size of the values so far. The script cannot reach them yet, so the run would not find them.
     private long heldBytes;
 
     @Nullable
     Object read(LuaRun run, RespWriter reply) {
-        at = reply.address();
-        end = at + reply.size();
+        nextAddress = reply.address();
+        endAddress = nextAddress + reply.size();
         try {
-            return value(run);
+            return readValue(run);
         } finally {
-            hold(run, -heldBytes);
+            holdBytes(run, -heldBytes);
         }
     }
 
-    private void hold(LuaRun run, long bytes) {
+    private void holdBytes(LuaRun run, long bytes) {
         heldBytes += bytes;
         run.holdBytes(bytes);
     }
 
-    private @Nullable Object value(LuaRun run) {
-        if (at >= end) {
+    private @Nullable Object readValue(LuaRun run) {
+        if (nextAddress >= endAddress) {
             throw new IllegalStateException("a reply has fewer values than it announces");
         }
-        byte kind = Memory.getByte(at++);
-        hold(run, VALUE_BYTES + (kind == '$' || kind == ':' ? 0 : TABLE_BYTES));
+        byte kind = Memory.getByte(nextAddress++);
+        holdBytes(run, VALUE_OVERHEAD_BYTES + (kind == '$' || kind == ':' ? 0 : TABLE_OVERHEAD_BYTES));
         return switch (kind) {
-            case '+' -> tableWithField(run, OK, line(run));
-            case '-' -> error(run, line(run));
-            case ':' -> (double) integer();
-            case '$' -> bulk(run);
-            case '*' -> array(run);
+            case '+' -> tableWithField(run, OK, readLine(run));
+            case '-' -> error(run, readLine(run));
+            case ':' -> (double) readInteger();
+            case '$' -> readBulk(run);
+            case '*' -> readArray(run);
             case '_' -> readNull();
-            case '#' -> bool();
+            case '#' -> readBoolean();
             case ',' -> tableWithField(run, DOUBLE, readDouble());
-            case '(' -> tableWithField(run, BIG_NUMBER, line(run));
-            case '=' -> verbatim(run);
-            case '%' -> map(run);
+            case '(' -> tableWithField(run, BIG_NUMBER, readLine(run));
+            case '=' -> readVerbatim(run);
+            case '%' -> readMap(run);
             case '|' -> {
-                map(run); // attributes are not passed to scripts
-                yield value(run);
+                readMap(run); // attributes are not passed to scripts
+                yield readValue(run);
             }
-            case '~' -> set(run);
+            case '~' -> readSet(run);
             default -> throw new IllegalStateException("a reply begins with " + kind);
         };
     }
@@ -90,114 +90,114 @@ final class LuaReplyReader {
     static LuaTable error(LuaRun run, LuaString text) {
         var table = new LuaTable(run, 0, 2);
         table.put(run, ERR, text);
-        table.put(run, IGNORE, true);
+        table.put(run, IGNORE_ERROR_STATS, true);
         return table;
     }
 
-    private LuaString line(LuaRun run) {
-        long from = at;
-        while (Memory.getByte(at) != '\r') {
-            at++;
+    private LuaString readLine(LuaRun run) {
+        long from = nextAddress;
+        while (Memory.getByte(nextAddress) != '\r') {
+            nextAddress++;
         }
-        int length = (int) (at - from);
-        at += 2;
+        int length = (int) (nextAddress - from);
+        nextAddress += 2;
         if (length == 2 && Memory.getByte(from) == 'O' && Memory.getByte(from + 1) == 'K') {
             return STATUS_OK;
         }
-        return string(run, from, length);
+        return copyString(run, from, length);
     }
 
-    private LuaString string(LuaRun run, long from, int length) {
-        run.charge(VALUE_BYTES + (long) length);
-        hold(run, length);
+    private LuaString copyString(LuaRun run, long from, int length) {
+        run.charge(VALUE_OVERHEAD_BYTES + (long) length);
+        holdBytes(run, length);
         var bytes = new byte[length];
         Memory.copy(from, bytes, 0, length);
         return LuaString.wrap(bytes);
     }
 
     private double readDouble() {
-        long from = at;
-        while (Memory.getByte(at) != '\r') {
-            at++;
+        long from = nextAddress;
+        while (Memory.getByte(nextAddress) != '\r') {
+            nextAddress++;
         }
-        int length = (int) (at - from);
-        at += 2;
+        int length = (int) (nextAddress - from);
+        nextAddress += 2;
         return Doubles.parse(from, length);
     }
 
-    private long integer() {
-        boolean negative = Memory.getByte(at) == '-';
+    private long readInteger() {
+        boolean negative = Memory.getByte(nextAddress) == '-';
         if (negative) {
-            at++;
+            nextAddress++;
         }
         long value = 0;
-        for (byte digit = Memory.getByte(at); digit != '\r'; digit = Memory.getByte(++at)) {
+        for (byte digit = Memory.getByte(nextAddress); digit != '\r'; digit = Memory.getByte(++nextAddress)) {
             // computed as a negative number, because the range below zero is larger by one
             value = value * 10 - (digit - '0');
         }
-        at += 2;
+        nextAddress += 2;
         return negative ? value : -value;
     }
 
-    private Object bulk(LuaRun run) {
-        int length = (int) integer();
+    private Object readBulk(LuaRun run) {
+        int length = (int) readInteger();
         if (length < 0) {
             return false;
         }
-        var text = string(run, at, length);
-        at += length + 2;
+        var text = copyString(run, nextAddress, length);
+        nextAddress += length + 2;
         return text;
     }
 
-    private Object array(LuaRun run) {
-        int count = (int) integer();
+    private Object readArray(LuaRun run) {
+        int count = (int) readInteger();
         if (count < 0) {
             return false;
         }
         var table = new LuaTable(run, count, 0);
         for (int i = 1; i <= count; i++) {
-            table.put(run, i, value(run));
+            table.put(run, i, readValue(run));
         }
         return table;
     }
 
     private @Nullable Object readNull() {
-        at += 2;
+        nextAddress += 2;
         return null;
     }
 
-    private Boolean bool() {
-        boolean isTrue = Memory.getByte(at) == 't';
-        at += 3;
+    private Boolean readBoolean() {
+        boolean isTrue = Memory.getByte(nextAddress) == 't';
+        nextAddress += 3;
         return isTrue;
     }
 
-    private LuaTable verbatim(LuaRun run) {
-        int length = (int) integer();
+    private LuaTable readVerbatim(LuaRun run) {
+        int length = (int) readInteger();
         var parts = new LuaTable(run, 0, 2);
-        parts.put(run, FORMAT, string(run, at, FORMAT_BYTES - 1));
-        parts.put(run, STRING, string(run, at + FORMAT_BYTES, length - FORMAT_BYTES));
-        at += length + 2;
+        parts.put(run, FORMAT, copyString(run, nextAddress, VERBATIM_PREFIX_BYTES - 1));
+        parts.put(run, STRING, copyString(run, nextAddress + VERBATIM_PREFIX_BYTES, length - VERBATIM_PREFIX_BYTES));
+        nextAddress += length + 2;
         return tableWithField(run, VERBATIM, parts);
     }
 
-    private LuaTable map(LuaRun run) {
-        int count = (int) integer();
+    private LuaTable readMap(LuaRun run) {
+        int count = (int) readInteger();
         var entries = new LuaTable(run, 0, count);
         for (int i = 0; i < count; i++) {
             run.checkpoint(); // the keys may collide
-            var key = value(run);
-            entries.put(run, key, value(run));
+            var key = readValue(run);
+            entries.put(run, key, readValue(run));
         }
         return tableWithField(run, MAP, entries);
     }
 
-    private LuaTable set(LuaRun run) {
-        int count = (int) integer();
+    private LuaTable readSet(LuaRun run) {
+        int count = (int) readInteger();
         var members = new LuaTable(run, 0, count);
         for (int i = 0; i < count; i++) {
             run.checkpoint();
-            members.put(run, value(run), true);
+            members.put(run, readValue(run), true);
         }
         return tableWithField(run, SET, members);
     }

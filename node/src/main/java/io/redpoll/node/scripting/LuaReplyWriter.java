@@ -50,13 +50,13 @@ final class LuaReplyWriter {
         switch (value) {
             case LuaString text -> reply.bulk(text.bytes());
             case Double number -> reply.integer(number.longValue());
-            case Boolean flag -> bool(flag);
-            case LuaTable table -> table(table, depth);
+            case Boolean flag -> writeBoolean(flag);
+            case LuaTable table -> writeTable(table, depth);
             case null, default -> reply.nil();
         }
     }
 
-    private void bool(boolean flag) {
+    private void writeBoolean(boolean flag) {
         if (scriptProtocol >= 3) {
             reply.bool(flag);
         } else if (flag) {
@@ -66,44 +66,44 @@ final class LuaReplyWriter {
         }
     }
 
-    private void table(LuaTable table, int depth) {
+    private void writeTable(LuaTable table, int depth) {
         if (table.get(ERR) instanceof LuaString error) {
-            reply.error(oneLine(error));
+            reply.error(toSingleLine(error));
         } else if (table.get(OK) instanceof LuaString status) {
-            reply.simple(oneLine(status));
+            reply.simple(toSingleLine(status));
         } else if (table.get(DOUBLE) instanceof Double number) {
             reply.real(number);
         } else if (table.get(MAP) instanceof LuaTable map) {
-            map(map, depth);
+            writeMap(map, depth);
         } else if (table.get(SET) instanceof LuaTable set) {
-            set(set, depth);
+            writeSet(set, depth);
         } else if (table.get(BIG_NUMBER) instanceof LuaString digits) {
-            reply.bigNumber(LuaString.wrap(oneLine(digits)).toString());
+            reply.bigNumber(LuaString.wrap(toSingleLine(digits)).toString());
         } else if (table.get(VERBATIM) instanceof LuaTable parts
                 && parts.get(FORMAT) instanceof LuaString format
                 && parts.get(STRING) instanceof LuaString text) {
             reply.verbatim((ScriptEngine.toLatin1(format) + "   ").substring(0, 3), text.bytes());
         } else {
-            array(table, depth);
+            writeArray(table, depth);
         }
     }
 
-    private void map(LuaTable map, int depth) {
-        reply.map(slots(map));
+    private void writeMap(LuaTable map, int depth) {
+        reply.map(countEntries(map));
         for (int slot = map.nextSlot(-1); slot >= 0; slot = map.nextSlot(slot)) {
             write(map.keyAt(slot), depth + 1);
             write(map.valueAt(slot), depth + 1);
         }
     }
 
-    private void set(LuaTable set, int depth) {
-        reply.set(slots(set));
+    private void writeSet(LuaTable set, int depth) {
+        reply.set(countEntries(set));
         for (int slot = set.nextSlot(-1); slot >= 0; slot = set.nextSlot(slot)) {
             write(set.keyAt(slot), depth + 1);
         }
     }
 
-    private static int slots(LuaTable table) {
+    private static int countEntries(LuaTable table) {
         int count = 0;
         for (int slot = table.nextSlot(-1); slot >= 0; slot = table.nextSlot(slot)) {
             count++;
@@ -111,7 +111,7 @@ final class LuaReplyWriter {
         return count;
     }
 
-    private void array(LuaTable table, int depth) {
+    private void writeArray(LuaTable table, int depth) {
         int count = 0;
         while (table.get(count + 1) != null) {
             run.checkpoint();
@@ -124,8 +124,8 @@ final class LuaReplyWriter {
     }
 
     /// Truncates a long text, and replaces line breaks, which would end the reply.
-    private static byte[] oneLine(LuaString text) {
-        byte[] bytes = Arrays.copyOf(text.bytes(), Math.min(text.length(), ScriptEngine.TEXT_BYTES_MAX));
+    private static byte[] toSingleLine(LuaString text) {
+        byte[] bytes = Arrays.copyOf(text.bytes(), Math.min(text.length(), ScriptEngine.REPLY_LINE_BYTES_MAX));
         for (int i = 0; i < bytes.length; i++) {
             if (bytes[i] == '\r' || bytes[i] == '\n') {
                 bytes[i] = ' ';

@@ -23,41 +23,41 @@ final class RedisLibrary {
     private static final Logger LOG = Logger.getLogger(RedisLibrary.class.getName());
     private static final LuaString ERR = LuaString.of("err");
     private static final LuaString OK = LuaString.of("ok");
-    private static final int DEBUG = 0;
-    private static final int WARNING = 3;
+    private static final int LOG_DEBUG = 0;
+    private static final int LOG_WARNING = 3;
     private static final int LOGGED_CHARACTERS_MAX = 16 * 1024;
 
     /// Later loads of a library have no time limit, and may run with another `loglevel`.
-    private static final int LOAD_LINES_MAX = 100;
+    private static final int LOG_LINES_DURING_LOAD_MAX = 100;
     private static final int REPL_AOF = 1;
     private static final int REPL_REPLICA = 2;
     private static final int REPL_ALL = REPL_AOF | REPL_REPLICA;
 
     private RedisLibrary() {}
 
-    static LuaTable table(LuaRun run, String version) {
+    static LuaTable createTable(LuaRun run, String version) {
         var table = new LuaTable(run, 0, 32);
-        add(run, table, "call", RedisLibrary::call);
-        add(run, table, "pcall", RedisLibrary::pcall);
-        add(run, table, "log", call -> log(call, false));
-        add(run, table, "sha1hex", RedisLibrary::sha1hex);
-        add(run, table, "error_reply", RedisLibrary::errorReply);
-        add(run, table, "status_reply", RedisLibrary::statusReply);
-        add(run, table, "setresp", RedisLibrary::setResp);
-        add(run, table, "set_repl", RedisLibrary::setRepl);
-        add(run, table, "replicate_commands", call -> call.push(true));
-        add(run, table, "breakpoint", call -> call.push(false));
-        add(run, table, "debug", call -> {});
-        add(run, table, "acl_check_cmd", RedisLibrary::aclCheckCommand);
+        addFunction(run, table, "call", RedisLibrary::call);
+        addFunction(run, table, "pcall", RedisLibrary::pcall);
+        addFunction(run, table, "log", call -> log(call, false));
+        addFunction(run, table, "sha1hex", RedisLibrary::sha1hex);
+        addFunction(run, table, "error_reply", RedisLibrary::errorReply);
+        addFunction(run, table, "status_reply", RedisLibrary::statusReply);
+        addFunction(run, table, "setresp", RedisLibrary::setResp);
+        addFunction(run, table, "set_repl", RedisLibrary::setRepl);
+        addFunction(run, table, "replicate_commands", call -> call.push(true));
+        addFunction(run, table, "breakpoint", call -> call.push(false));
+        addFunction(run, table, "debug", call -> {});
+        addFunction(run, table, "acl_check_cmd", RedisLibrary::aclCheckCommand);
         table.put(run, "REPL_NONE", 0.0);
         table.put(run, "REPL_AOF", (double) REPL_AOF);
         table.put(run, "REPL_SLAVE", (double) REPL_REPLICA);
         table.put(run, "REPL_REPLICA", (double) REPL_REPLICA);
         table.put(run, "REPL_ALL", (double) REPL_ALL);
-        table.put(run, "LOG_DEBUG", (double) DEBUG);
+        table.put(run, "LOG_DEBUG", (double) LOG_DEBUG);
         table.put(run, "LOG_VERBOSE", 1.0);
         table.put(run, "LOG_NOTICE", 2.0);
-        table.put(run, "LOG_WARNING", (double) WARNING);
+        table.put(run, "LOG_WARNING", (double) LOG_WARNING);
         table.put(run, "REDIS_VERSION", LuaString.of(version));
         table.put(run, "REDIS_VERSION_NUM", (double) versionNumber(version));
         return table;
@@ -66,7 +66,7 @@ final class RedisLibrary {
     /// The table for a library that is being loaded.
     ///
     /// @param register `redis.register_function`
-    static LuaTable loadingTable(LuaRun run, LuaTable redis, HostFunction register) {
+    static LuaTable createLoadingTable(LuaRun run, LuaTable redis, HostFunction register) {
         var table = new LuaTable(run, 0, 16);
         for (int slot = redis.nextSlot(-1); slot >= 0; slot = redis.nextSlot(slot)) {
             if (redis.valueAt(slot) instanceof HostFunction) {
@@ -79,16 +79,16 @@ final class RedisLibrary {
         }
         var calls = new AtomicLong();
         // A function of the library may keep this one, and call it after the load.
-        add(
+        addFunction(
                 run,
                 table,
                 "log",
-                call -> log(call, call.run().isRepeatable() && calls.incrementAndGet() > LOAD_LINES_MAX));
+                call -> log(call, call.run().isRepeatable() && calls.incrementAndGet() > LOG_LINES_DURING_LOAD_MAX));
         table.put(run, "register_function", register);
         return table;
     }
 
-    private static void add(LuaRun run, LuaTable table, String name, HostFunction.Body body) {
+    private static void addFunction(LuaRun run, LuaTable table, String name, HostFunction.Body body) {
         table.put(run, name, new HostFunction(body));
     }
 
@@ -126,7 +126,7 @@ final class RedisLibrary {
                 return error(run, "Lua redis lib command arguments must be strings or integers");
             }
             running.calls.run(arguments.slices(), count);
-            return running.engine.replies.read(run, running.calls.reply());
+            return running.engine.replyReader.read(run, running.calls.reply());
         } catch (CommandException e) {
             return LuaReplyReader.error(run, run.newString(e.wireBytes()));
         } finally {
@@ -140,19 +140,19 @@ final class RedisLibrary {
         return table;
     }
 
-    static LuaError raise(HostCall call, String message) {
+    static LuaError luaError(HostCall call, String message) {
         return new LuaError(error(call.run(), message));
     }
 
     private static void log(HostCall call, boolean isMuted) {
         if (call.count() < 2) {
-            throw raise(call, "redis.log() requires two arguments or more.");
+            throw luaError(call, "redis.log() requires two arguments or more.");
         }
         if (!(call.at(1) instanceof Double level)) {
-            throw raise(call, "First argument must be a number (log level).");
+            throw luaError(call, "First argument must be a number (log level).");
         }
-        if (level < DEBUG || level > WARNING) {
-            throw raise(call, "Invalid log level.");
+        if (level < LOG_DEBUG || level > LOG_WARNING) {
+            throw luaError(call, "Invalid log level.");
         }
         var severity = switch (level.intValue()) {
             case 0 -> Level.FINER;
@@ -161,11 +161,11 @@ final class RedisLibrary {
             default -> Level.WARNING;
         };
         if (!isMuted && LOG.isLoggable(severity)) {
-            LOG.log(severity, "{0}", message(call));
+            LOG.log(severity, "{0}", joinLogMessage(call));
         }
     }
 
-    private static String message(HostCall call) {
+    private static String joinLogMessage(HostCall call) {
         var words = new StringBuilder();
         for (int i = 2; i <= call.count() && words.length() < LOGGED_CHARACTERS_MAX; i++) {
             var word = LuaNumbers.asString(call.at(i));
@@ -179,10 +179,10 @@ final class RedisLibrary {
 
     private static void sha1hex(HostCall call) {
         if (call.count() != 1) {
-            throw raise(call, "wrong number of arguments");
+            throw luaError(call, "wrong number of arguments");
         }
         var text = call.run().asString(call.at(1));
-        var hex = Sha1.hex(text == null ? new byte[0] : text.bytes());
+        var hex = Sha1.hexDigest(text == null ? new byte[0] : text.bytes());
         call.push(call.run().newString(hex.getBytes(StandardCharsets.US_ASCII)));
     }
 
@@ -214,39 +214,40 @@ final class RedisLibrary {
 
     private static void setResp(HostCall call) {
         if (call.count() != 1) {
-            throw raise(call, "redis.setresp() requires one argument.");
+            throw luaError(call, "redis.setresp() requires one argument.");
         }
         double version = call.number(1);
         if (version != 2 && version != 3) {
-            throw raise(call, "RESP version must be 2 or 3.");
+            throw luaError(call, "RESP version must be 2 or 3.");
         }
         RunningScript.of(call.run()).calls.reply().setProtocol((int) version);
     }
 
     private static void setRepl(HostCall call) {
         if (call.count() != 1) {
-            throw raise(call, "redis.set_repl() requires one argument.");
+            throw luaError(call, "redis.set_repl() requires one argument.");
         }
         double flags = call.number(1);
         if (flags != (int) flags || ((int) flags & ~REPL_ALL) != 0) {
-            throw raise(call, "Invalid replication flags. Please use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+            throw luaError(
+                    call, "Invalid replication flags. Please use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
         }
         RunningScript.of(call.run()).calls.setPropagating(flags != 0);
     }
 
     private static void aclCheckCommand(HostCall call) {
         if (call.count() == 0) {
-            throw raise(call, "Please specify at least one argument for this redis.acl_check_cmd() call");
+            throw luaError(call, "Please specify at least one argument for this redis.acl_check_cmd() call");
         }
         var running = RunningScript.of(call.run());
         var arguments = running.engine.arguments;
         try {
             if (!arguments.tryCopyFrom(call)) {
-                throw raise(call, "redis.acl_check_cmd() command arguments must be strings or integers");
+                throw luaError(call, "redis.acl_check_cmd() command arguments must be strings or integers");
             }
             call.push(running.calls.mayRun(arguments.slices(), call.count()));
         } catch (CommandException unknown) {
-            throw raise(call, "Invalid command passed to redis.acl_check_cmd()");
+            throw luaError(call, "Invalid command passed to redis.acl_check_cmd()");
         } finally {
             arguments.clear();
         }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A script or function in progress: the state that its host functions need, and the state that other threads can see.
 final class RunningScript {
-    /// How many arguments of the command are kept in [#command].
+    /// How many arguments of the command are kept in [#commandArguments].
     private static final int ARGUMENTS_MAX = 128;
 
     private static final int ARGUMENT_BYTES_MAX = 4 * 1024;
@@ -30,7 +30,7 @@ final class RunningScript {
 
     /// The arguments of the command that runs the script, shortened if they are long. Empty while the script runs
     /// on an event loop, which it does only briefly.
-    volatile List<String> command;
+    volatile List<String> commandArguments;
 
     /// When the script began, by `System.nanoTime()`.
     final long startedNs;
@@ -51,7 +51,7 @@ final class RunningScript {
     private final Call call;
     private boolean hasEnded;
     private boolean isOutOfMemory;
-    private @Nullable Runnable registration;
+    private @Nullable Runnable unregisterTask;
 
     RunningScript(
             ScriptEngine engine,
@@ -72,10 +72,10 @@ final class RunningScript {
         this.mayOffload = call.mayMoveToWorker();
         this.holdsAllSlots = holdsAllSlots;
         this.call = call;
-        this.command = isOnEventLoop ? List.of() : arguments(call);
+        this.commandArguments = isOnEventLoop ? List.of() : truncatedArguments(call);
     }
 
-    private static List<String> arguments(Call call) {
+    private static List<String> truncatedArguments(Call call) {
         return IntStream.range(0, Math.min(call.count(), ARGUMENTS_MAX))
                 .mapToObj(i -> call.at(i).begin(ARGUMENT_BYTES_MAX))
                 .toList();
@@ -91,16 +91,16 @@ final class RunningScript {
     /// Registers this script as a slow command, unless it has ended or is already registered. Safe for any thread.
     ///
     /// @param register registers the script and returns a task that unregisters it
-    synchronized void register(Function<RunningScript, Runnable> register) {
-        if (!hasEnded && registration == null) {
-            registration = register.apply(this);
+    synchronized void registerAsLongCommand(Function<RunningScript, Runnable> register) {
+        if (!hasEnded && unregisterTask == null) {
+            unregisterTask = register.apply(this);
         }
     }
 
     synchronized void end() {
         hasEnded = true;
-        if (registration != null) {
-            registration.run();
+        if (unregisterTask != null) {
+            unregisterTask.run();
         }
     }
 
@@ -134,7 +134,7 @@ final class RunningScript {
         if (mayOffload && calls.mayRestart()) {
             throw OffloadException.INSTANCE;
         }
-        command = arguments(call);
+        commandArguments = truncatedArguments(call);
         call.control().handOffLoop();
     }
 

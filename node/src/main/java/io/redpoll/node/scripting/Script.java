@@ -6,29 +6,29 @@ import io.redpoll.node.command.ScriptFlags;
 
 /// A compiled script, shared by all threads.
 final class Script {
-    private static final int OBJECT_BYTES = 400;
+    private static final int OBJECT_OVERHEAD_BYTES = 400;
 
     final Sha1 sha1;
     /// The SHA1 in lower-case hexadecimal digits.
-    final String sha;
+    final String sha1Hex;
 
     final LuaString source;
     final LuaCode code;
     final ScriptFlags flags;
 
     /// The approximate size of text and code.
-    final long bytes;
+    final long heapBytes;
 
     final ScriptHistory history = new ScriptHistory();
     private boolean isUsed = true;
 
     Script(Sha1 sha1, LuaString source, LuaCode code, ScriptFlags flags) {
         this.sha1 = sha1;
-        this.sha = sha1.toString();
+        this.sha1Hex = sha1.toString();
         this.source = source;
         this.code = code;
         this.flags = flags;
-        this.bytes = OBJECT_BYTES + 2L * source.length() + code.heapBytes();
+        this.heapBytes = OBJECT_OVERHEAD_BYTES + 2L * source.length() + code.heapBytes();
     }
 
     /// Marks the script as used. Called before it runs.

@@ -6,20 +6,20 @@ import io.redpoll.node.error.CommandException;
 
 /// Parses `numkeys key … arg …`, the arguments of EVAL and FCALL.
 final class ScriptArguments {
-    private static final int NUMKEYS = 2;
-    private static final int FIRST_KEY = 3;
+    private static final int NUMKEYS_INDEX = 2;
+    private static final int FIRST_KEY_INDEX = 3;
 
     /// The heap memory of a string besides its bytes.
-    private static final int STRING_BYTES = 48;
+    private static final int STRING_OVERHEAD_BYTES = 48;
 
     private ScriptArguments() {}
 
     /// The number of keys.
     ///
     /// @throws CommandException if it is not a number, or larger than the number of arguments
-    static int keys(Call call) {
-        long keys = call.longAt(NUMKEYS);
-        if (keys > call.count() - FIRST_KEY) {
+    static int parseKeyCount(Call call) {
+        long keys = call.longAt(NUMKEYS_INDEX);
+        if (keys > call.count() - FIRST_KEY_INDEX) {
             throw CommandException.error("Number of keys can't be greater than number of args");
         }
         if (keys < 0) {
@@ -30,7 +30,7 @@ final class ScriptArguments {
 
     /// Refuses arguments that need more memory than a script may use, because they are copied to the heap.
     static void requireRoom(Call call, long memoryMax) {
-        long bytes = bytes(call);
+        long bytes = heapBytes(call);
         if (bytes > memoryMax) {
             throw CommandException.error("not enough memory for the arguments of the script: they take " + bytes
                     + " bytes, more than script-memory-limit");
@@ -38,12 +38,13 @@ final class ScriptArguments {
     }
 
     /// The heap memory that the arguments need as Lua values.
-    static long bytes(Call call) {
-        return (long) STRING_BYTES * (call.count() - FIRST_KEY) + call.argumentBytesFrom(FIRST_KEY);
+    static long heapBytes(Call call) {
+        return (long) STRING_OVERHEAD_BYTES * (call.count() - FIRST_KEY_INDEX)
+                + call.argumentBytesFrom(FIRST_KEY_INDEX);
     }
 
     /// Converts arguments to Lua values.
-    static Object[] strings(Call call, int from, int to) {
+    static Object[] toLuaStrings(Call call, int from, int to) {
         var strings = new Object[to - from];
         for (int i = from; i < to; i++) {
             strings[i - from] = LuaString.wrap(call.at(i).toBytes(Integer.MAX_VALUE));

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 
 /// The scripts that EVALSHA finds. Safe for any thread.
 ///
-/// Scripts from SCRIPT LOAD stay until SCRIPT FLUSH. Of those that were only used by EVAL, [#EVALUATED_MAX] are kept,
-/// as in Redis since 7.4, because a client with a new text for each call would fill the memory. The oldest one that was
-/// not used since the last check is removed first (second-chance algorithm).
+/// Scripts from SCRIPT LOAD stay until SCRIPT FLUSH. Of those that were only used by EVAL, [#EVAL_SCRIPTS_MAX] are
+/// kept, as in Redis since 7.4, because a client with a new text for each call would fill the memory. The oldest one
+/// that was not used since the last check is removed first (second-chance algorithm).
 public final class ScriptCache {
     /// The same as in Redis (eval.c, LRU_LIST_LENGTH).
-    static final int EVALUATED_MAX = 500;
+    static final int EVAL_SCRIPTS_MAX = 500;
 
     /// The longest script. Its compiled form needs several times as much heap.
     static final int TEXT_BYTES_MAX = 1024 * 1024;
@@ -35,7 +35,7 @@ public final class ScriptCache {
     private static final int FLAGS_BYTES_MAX = 1024;
 
     /// The limit for all scripts together: texts and compiled code.
-    private static final long ALL_BYTES_MAX = 32L << 20;
+    private static final long TOTAL_BYTES_MAX = 32L << 20;
 
     /// Written under this object's monitor.
     private final ConcurrentHashMap<Sha1, Script> scripts = new ConcurrentHashMap<>();
@@ -44,57 +44,57 @@ public final class ScriptCache {
     @GuardedBy("this")
     private final Queue<Script> evictionQueue = new ArrayDeque<>();
 
-    private final HeapAccount heap = HeapBudget.SCRIPTS.openAccount(ALL_BYTES_MAX);
-    private final LongAdder evicted;
+    private final HeapAccount heapAccount = HeapBudget.SCRIPTS.openAccount(TOTAL_BYTES_MAX);
+    private final LongAdder evictedCount;
 
-    /// @param evicted counts the scripts that were removed for newer ones
-    public ScriptCache(LongAdder evicted) {
-        this.evicted = evicted;
+    /// @param evictedCount counts the scripts that were removed for newer ones
+    public ScriptCache(LongAdder evictedCount) {
+        this.evictedCount = evictedCount;
     }
 
     /// The script with that SHA1, in any case; null if there is none.
     @Nullable
-    Script find(Slice sha) {
+    Script findBySha(Slice sha) {
         var sha1 = Sha1.of(sha);
         return sha1 == null ? null : scripts.get(sha1);
     }
 
     /// The script with that text; null if it is not in the cache.
     @Nullable
-    Script withText(Call call, Slice text) {
+    Script findByText(Call call, Slice text) {
         return scripts.get(Sha1.ofContent(ScriptQuota.copy(call, text, TEXT_BYTES_MAX)));
     }
 
     /// Parses the flags that a script's first line declares. The rest of the text need not be a valid script.
     ///
     /// @throws CommandException if the declaration is wrong
-    static ScriptFlags flags(Slice text) {
+    static ScriptFlags parseFlags(Slice text) {
         var first = new Slice().point(text.address(), Math.min(text.length(), FLAGS_BYTES_MAX));
         var begin = LuaString.wrap(first.toBytes());
-        return flags(begin, firstLineEnd(begin));
+        return parseFlags(begin, shebangEnd(begin));
     }
 
     /// The script with that text, compiled if it is new.
     ///
     /// @throws CommandException if it cannot be compiled
-    Script evaluate(Call call, Slice text) {
+    Script findOrCompile(Call call, Slice text) {
         var source = ScriptQuota.copy(call, text, TEXT_BYTES_MAX);
         var sha = Sha1.ofContent(source);
         var cached = scripts.get(sha);
         return cached == null ? store(compile(call, sha, LuaString.wrap(source)), false) : cached;
     }
 
-    /// Like [#evaluate], but the script stays until SCRIPT FLUSH.
+    /// Like [#findOrCompile], but the script stays until SCRIPT FLUSH.
     ///
     /// @throws CommandException if it cannot be compiled
-    Script load(Call call, Slice text) {
-        return store(evaluate(call, text), true);
+    Script loadPermanently(Call call, Slice text) {
+        return store(findOrCompile(call, text), true);
     }
 
     /// @return the script in the cache; the given one if the heap is too full to keep it
     private synchronized Script store(Script script, boolean isPermanent) {
         if (!scripts.containsKey(script.sha1)
-                && !MeasuredHeap.allowsGrowth(heap.usedBytes() + script.bytes, script.bytes)) {
+                && !MeasuredHeap.allowsGrowth(heapAccount.usedBytes() + script.heapBytes, script.heapBytes)) {
             if (isPermanent) {
                 throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
@@ -102,7 +102,7 @@ public final class ScriptCache {
         }
         var existing = scripts.putIfAbsent(script.sha1, script);
         if (existing == null) {
-            heap.charge(script.bytes);
+            heapAccount.charge(script.heapBytes);
         }
         var kept = existing == null ? script : existing;
         if (isPermanent) {
@@ -110,12 +110,12 @@ public final class ScriptCache {
         } else if (existing == null) {
             evictionQueue.add(kept);
         }
-        while (evictionQueue.size() > EVALUATED_MAX
-                || (heap.usedBytes() > heap.bytesMax() && !evictionQueue.isEmpty())) {
+        while (evictionQueue.size() > EVAL_SCRIPTS_MAX
+                || (heapAccount.usedBytes() > heapAccount.bytesMax() && !evictionQueue.isEmpty())) {
             evictOne();
         }
-        if (heap.usedBytes() > heap.bytesMax() && scripts.remove(kept.sha1) != null) {
-            heap.release(kept.bytes);
+        if (heapAccount.usedBytes() > heapAccount.bytesMax() && scripts.remove(kept.sha1) != null) {
+            heapAccount.release(kept.heapBytes);
             throw CommandException.error("the scripts that were loaded take too much memory: use SCRIPT FLUSH");
         }
         return kept;
@@ -129,13 +129,13 @@ public final class ScriptCache {
             return;
         }
         scripts.remove(oldest.sha1);
-        heap.release(oldest.bytes);
-        evicted.increment();
+        heapAccount.release(oldest.heapBytes);
+        evictedCount.increment();
     }
 
     private static Script compile(Call call, Sha1 sha, LuaString source) {
-        int end = firstLineEnd(source);
-        var flags = flags(source, end);
+        int end = shebangEnd(source);
+        var flags = parseFlags(source, end);
         // The line break stays, so that line numbers do not change.
         var body = source.substring(end, source.length());
         try {
@@ -147,7 +147,7 @@ public final class ScriptCache {
     }
 
     /// The end of a first line with flags, which is not part of the program; 0 if there is none.
-    private static int firstLineEnd(LuaString source) {
+    private static int shebangEnd(LuaString source) {
         if (source.length() < 2 || source.byteAt(0) != '#' || source.byteAt(1) != '!') {
             return 0;
         }
@@ -161,7 +161,7 @@ public final class ScriptCache {
         return end;
     }
 
-    private static ScriptFlags flags(LuaString source, int end) {
+    private static ScriptFlags parseFlags(LuaString source, int end) {
         return end == 0
                 ? ScriptFlags.UNDECLARED
                 : ScriptFlags.parseShebang(source.substring(0, end).toString());
@@ -170,7 +170,7 @@ public final class ScriptCache {
     synchronized void flush() {
         scripts.clear();
         evictionQueue.clear();
-        heap.release(heap.usedBytes());
+        heapAccount.release(heapAccount.usedBytes());
     }
 
     public int count() {
@@ -178,7 +178,7 @@ public final class ScriptCache {
     }
 
     /// The heap memory of their texts and their code.
-    public long bytes() {
-        return heap.usedBytes();
+    public long heapBytes() {
+        return heapAccount.usedBytes();
     }
 }

@@ -15,64 +15,64 @@ import org.jspecify.annotations.Nullable;
 /// ends leaves nothing behind, and no value that a library of functions can keep refers to an engine.
 final class ScriptEngine {
     /// The limit for an error or another line of a reply. Its copies do not count towards the script's memory.
-    static final int TEXT_BYTES_MAX = (int) Math.min(1 << 20, HeapBudget.COMMANDS.bytesMax() / 128);
+    static final int REPLY_LINE_BYTES_MAX = (int) Math.min(1 << 20, HeapBudget.COMMANDS.bytesMax() / 128);
 
     private static final LuaString ERR = LuaString.of("err");
-    private static final LuaString IGNORE = LuaString.of("ignore_error_stats_update");
+    private static final LuaString IGNORE_ERROR_STATS = LuaString.of("ignore_error_stats_update");
     private static final LuaString KEYS = LuaString.of("KEYS");
     private static final LuaString ARGV = LuaString.of("ARGV");
 
-    private static final LuaTable NONE = new LuaTable();
+    private static final LuaTable EMPTY_TABLE = new LuaTable();
 
-    private final ScriptGlobals shared;
-    private final LuaTable globalsOfScripts;
+    private final ScriptGlobals sharedGlobals;
+    private final LuaTable evalGlobals;
 
     final CommandArguments arguments = new CommandArguments();
-    final LuaReplyReader replies = new LuaReplyReader();
+    final LuaReplyReader replyReader = new LuaReplyReader();
     final ScriptQuota quota = new ScriptQuota();
 
     /// The slot through which other threads can see the script that this thread runs.
-    final RunningScripts.Slot running;
+    final RunningScripts.Slot runningScriptSlot;
 
-    ScriptEngine(ScriptGlobals shared, RunningScripts.Slot running) {
-        this.shared = shared;
-        this.running = running;
-        globalsOfScripts = shared.copyWith(NONE, KEYS, ARGV);
+    ScriptEngine(ScriptGlobals sharedGlobals, RunningScripts.Slot runningScriptSlot) {
+        this.sharedGlobals = sharedGlobals;
+        this.runningScriptSlot = runningScriptSlot;
+        evalGlobals = sharedGlobals.copyWithVariables(EMPTY_TABLE, KEYS, ARGV);
     }
 
-    /// Prepares a run of a script. Only one at a time, until [#end].
-    LuaRun scriptRun(long memoryMax, @Nullable Object[] keys, @Nullable Object[] values) {
-        var run = shared.run(globalsOfScripts, memoryMax);
-        globalsOfScripts.replace(KEYS, LuaTable.of(run, keys));
-        globalsOfScripts.replace(ARGV, LuaTable.of(run, values));
+    /// Prepares a run of a script. Only one at a time, until [#endRun].
+    LuaRun newScriptRun(long memoryMax, @Nullable Object[] keys, @Nullable Object[] values) {
+        var run = sharedGlobals.run(evalGlobals, memoryMax);
+        evalGlobals.replace(KEYS, LuaTable.of(run, keys));
+        evalGlobals.replace(ARGV, LuaTable.of(run, values));
         return run;
     }
 
     /// Prepares a run of a library's function.
-    LuaRun functionRun(long memoryMax) {
-        return shared.run(shared.table(), memoryMax);
+    LuaRun newFunctionRun(long memoryMax) {
+        return sharedGlobals.run(sharedGlobals.table(), memoryMax);
     }
 
     /// Prepares the run that loads a library: the only global variable is `redis`, with functions that have no effect
     /// on data.
     ///
     /// @param register `redis.register_function`
-    LuaRun loadingRun(long memoryMax, HostFunction register) {
-        return shared.loadingRun(memoryMax, register);
+    LuaRun newLoadingRun(long memoryMax, HostFunction register) {
+        return sharedGlobals.newLoadingRun(memoryMax, register);
     }
 
     /// Drops the arguments of a script that has ended, so that they can be garbage-collected.
-    void end() {
-        quota.end();
-        globalsOfScripts.replace(KEYS, NONE);
-        globalsOfScripts.replace(ARGV, NONE);
+    void endRun() {
+        quota.releaseAll();
+        evalGlobals.replace(KEYS, EMPTY_TABLE);
+        evalGlobals.replace(ARGV, EMPTY_TABLE);
     }
 
     /// The reply for an error that nothing caught: what went wrong, in which script, and where. In Latin-1.
     ///
     /// @param name the SHA1 of the script, or the name of the function
-    static String text(LuaError error, String name) {
-        var text = new StringBuilder(message(error)).append(" script: ").append(name);
+    static String formatUncaughtError(LuaError error, String name) {
+        var text = new StringBuilder(errorMessage(error)).append(" script: ").append(name);
         if (error.chunkName() != null) {
             text.append(", on ").append(error.chunkName()).append(':').append(error.line());
         }
@@ -82,18 +82,18 @@ final class ScriptEngine {
     /// The error that a script returned as its result; null if it returned something else.
     static @Nullable CommandException errorReply(@Nullable Object result) {
         if (result instanceof LuaTable table && table.get(ERR) instanceof LuaString text) {
-            return CommandException.ofScript(toLatin1(text), isCounted(table));
+            return CommandException.ofScript(toLatin1(text), isErrorAlreadyCounted(table));
         }
         return null;
     }
 
     /// Whether the value represents an error of a command, which was already counted.
-    static boolean isCounted(@Nullable Object value) {
-        return value instanceof LuaTable table && Boolean.TRUE.equals(table.get(IGNORE));
+    static boolean isErrorAlreadyCounted(@Nullable Object value) {
+        return value instanceof LuaTable table && Boolean.TRUE.equals(table.get(IGNORE_ERROR_STATS));
     }
 
     /// The error message, preceded by an error code. In Latin-1.
-    static String message(LuaError error) {
+    static String errorMessage(LuaError error) {
         if (error.value() instanceof LuaTable table) {
             var text = LuaNumbers.asString(table.get(ERR));
             return text == null ? "ERR unknown error" : toLatin1(text);
@@ -106,8 +106,8 @@ final class ScriptEngine {
     }
 
     /// The bytes as text with one character for each, because Lua's strings need not be valid UTF-8. A longer string
-    /// than [#TEXT_BYTES_MAX] is truncated.
+    /// than [#REPLY_LINE_BYTES_MAX] is truncated.
     static String toLatin1(LuaString text) {
-        return new String(text.bytes(), 0, Math.min(text.length(), TEXT_BYTES_MAX), StandardCharsets.ISO_8859_1);
+        return new String(text.bytes(), 0, Math.min(text.length(), REPLY_LINE_BYTES_MAX), StandardCharsets.ISO_8859_1);
     }
 }

@@ -13,24 +13,24 @@ import io.redpoll.lua.library.RandomSequence;
 /// The global variables of scripts and functions. They are read-only, and all threads share them, so a value that a
 /// library of functions keeps is the same on every thread.
 final class ScriptGlobals {
-    private static final LuaString SELF = LuaString.of("_G");
+    private static final LuaString GLOBALS_VARIABLE = LuaString.of("_G");
     private static final LuaString REDIS = LuaString.of("redis");
     private static final LuaString SERVER = LuaString.of("server");
 
     private final LuaTable globals = new LuaTable();
-    private final LuaTable redis;
-    private final LuaTable strings;
+    private final LuaTable redisTable;
+    private final LuaTable stringMetatable;
 
     /// @param version the Redis version that scripts see
     ScriptGlobals(String version) {
         var setUp = LuaRun.forSetUp();
         BaseLibrary.install(setUp, globals);
         globals.put(setUp, "pcall", BaseLibrary.pcallForErrorReplies());
-        strings = Libraries.install(setUp, globals, new RandomSequence());
+        stringMetatable = Libraries.install(setUp, globals, new RandomSequence());
         globals.put(setUp, "os", OsLibrary.open(setUp, System::nanoTime));
-        redis = RedisLibrary.table(setUp, version);
-        globals.put(setUp, "redis", redis);
-        globals.put(setUp, "server", redis);
+        redisTable = RedisLibrary.createTable(setUp, version);
+        globals.put(setUp, "redis", redisTable);
+        globals.put(setUp, "server", redisTable);
         for (int slot = globals.nextSlot(-1); slot >= 0; slot = globals.nextSlot(slot)) {
             if (globals.valueAt(slot) instanceof LuaTable library && library != globals) {
                 library.setReadonly(true);
@@ -52,23 +52,23 @@ final class ScriptGlobals {
     }
 
     /// A read-only copy of [#table()] with more variables, which all have the same value at first.
-    LuaTable copyWith(LuaTable value, LuaString... names) {
+    LuaTable copyWithVariables(LuaTable value, LuaString... names) {
         var setUp = LuaRun.forSetUp();
         var runGlobals = globals.copy();
         for (var name : names) {
             runGlobals.put(setUp, name, value);
         }
-        runGlobals.put(setUp, SELF, runGlobals);
+        runGlobals.put(setUp, GLOBALS_VARIABLE, runGlobals);
         runGlobals.setReadonly(true);
         return runGlobals;
     }
 
-    /// See [ScriptEngine#loadingRun].
-    LuaRun loadingRun(long memoryMax, HostFunction register) {
+    /// See [ScriptEngine#newLoadingRun].
+    LuaRun newLoadingRun(long memoryMax, HostFunction register) {
         var runGlobals = new LuaTable();
         var run = run(runGlobals, memoryMax);
         run.makeRepeatable(); // replicas and later starts run the text again, and must get the same library
-        var loading = RedisLibrary.loadingTable(run, redis, register);
+        var loading = RedisLibrary.createLoadingTable(run, redisTable, register);
         loading.setMetatable(globals.metatable());
         loading.setReadonly(true);
         runGlobals.put(run, REDIS, loading);
@@ -81,7 +81,7 @@ final class ScriptGlobals {
     /// @param runGlobals [#table()] or a copy of it
     LuaRun run(LuaTable runGlobals, long memoryMax) {
         var run = new LuaRun(runGlobals, memoryMax);
-        run.setStringMetatable(strings);
+        run.setStringMetatable(stringMetatable);
         return run;
     }
 }

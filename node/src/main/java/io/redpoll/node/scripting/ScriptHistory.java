@@ -17,39 +17,39 @@ final class ScriptHistory {
         UNDECLARED
     }
 
-    private volatile Keys keys = Keys.UNKNOWN;
-    private volatile boolean quick;
+    private volatile Keys keyUsage = Keys.UNKNOWN;
+    private volatile boolean isQuick;
 
     /// Whether a run must lock all slots.
     boolean needsAllSlots() {
-        return keys != Keys.DECLARED;
+        return keyUsage != Keys.DECLARED;
     }
 
     /// Whether a run is short enough for an event loop.
     boolean isQuick() {
-        return quick;
+        return isQuick;
     }
 
     /// Called when a run used a key that it had not declared.
     void recordUndeclaredKey() {
-        keys = Keys.UNDECLARED;
+        keyUsage = Keys.UNDECLARED;
     }
 
     /// Called when a run has ended.
     void recordRun(boolean stayedWithinKeys, long elapsedNs) {
         if (!stayedWithinKeys) {
-            keys = Keys.UNDECLARED;
-        } else if (keys == Keys.UNKNOWN) {
-            keys = Keys.DECLARED;
+            keyUsage = Keys.UNDECLARED;
+        } else if (keyUsage == Keys.UNKNOWN) {
+            keyUsage = Keys.DECLARED;
         }
         boolean wasQuick = elapsedNs <= QUICK_NS_MAX;
-        if (quick != wasQuick) {
-            quick = wasQuick;
+        if (isQuick != wasQuick) {
+            isQuick = wasQuick;
         }
     }
 
     /// Called when a run takes too long for an event loop.
     void recordSlowRun() {
-        quick = false;
+        isQuick = false;
     }
 }

@@ -9,19 +9,19 @@ import java.util.function.Consumer;
 final class ScriptInterrupter implements AutoCloseable {
     private static final long PERIOD_NS = ScriptHistory.QUICK_NS_MAX / 2;
     /// After this many periods without a script, the thread sleeps.
-    private static final int IDLE_PERIODS = 100;
+    private static final int IDLE_PERIODS_BEFORE_SLEEP = 100;
 
-    private final RunningScripts running;
-    private final Consumer<RunningScript> register;
+    private final RunningScripts runningScripts;
+    private final Consumer<RunningScript> registerAsLongCommand;
     private final Thread thread =
-            Thread.ofPlatform().name("script-watch").daemon().unstarted(this::watch);
+            Thread.ofPlatform().name("script-watch").daemon().unstarted(this::watchScripts);
     private volatile boolean isSleeping = true;
-    private volatile boolean closed;
+    private volatile boolean isClosed;
 
-    /// @param register registers a script as a slow command, unless it is already registered
-    ScriptInterrupter(RunningScripts running, Consumer<RunningScript> register) {
-        this.running = running;
-        this.register = register;
+    /// @param registerAsLongCommand registers a script as a slow command, unless it is already registered
+    ScriptInterrupter(RunningScripts runningScripts, Consumer<RunningScript> registerAsLongCommand) {
+        this.runningScripts = runningScripts;
+        this.registerAsLongCommand = registerAsLongCommand;
         thread.start();
     }
 
@@ -33,26 +33,26 @@ final class ScriptInterrupter implements AutoCloseable {
         }
     }
 
-    private void watch() {
+    private void watchScripts() {
         int idlePeriods = 0;
-        while (!closed) {
+        while (!isClosed) {
             if (isSleeping) {
                 LockSupport.park(this);
                 idlePeriods = 0;
                 continue;
             }
             LockSupport.parkNanos(this, PERIOD_NS);
-            idlePeriods = running.forEach(this::check) ? 0 : idlePeriods + 1;
-            if (idlePeriods > IDLE_PERIODS) {
+            idlePeriods = runningScripts.forEach(this::interruptIfSlow) ? 0 : idlePeriods + 1;
+            if (idlePeriods > IDLE_PERIODS_BEFORE_SLEEP) {
                 isSleeping = true;
                 // Checked again, because a script may have begun just before and seen that the thread was awake.
-                isSleeping = running.isEmpty();
+                isSleeping = runningScripts.isEmpty();
                 idlePeriods = 0;
             }
         }
     }
 
-    private void check(RunningScript script) {
+    private void interruptIfSlow(RunningScript script) {
         if (System.nanoTime() - script.startedNs <= ScriptHistory.QUICK_NS_MAX) {
             return;
         }
@@ -60,13 +60,13 @@ final class ScriptInterrupter implements AutoCloseable {
             script.wasInterrupted = true;
             script.run.interrupt(script::leaveEventLoop);
         } else {
-            register.accept(script);
+            registerAsLongCommand.accept(script);
         }
     }
 
     @Override
     public void close() {
-        closed = true;
+        isClosed = true;
         LockSupport.unpark(thread);
     }
 }

@@ -16,10 +16,10 @@ import io.redpoll.platform.process.MemoryCeiling;
 
 /// The heap that one thread's script uses while it is compiled or runs. A small script is not charged.
 final class ScriptQuota implements MemoryQuota {
-    static final int FREE_BYTES = 256 << 10;
+    static final int UNCHARGED_BYTES_MAX = 256 << 10;
 
     /// The pause after a refusal, as a multiple of the time that the check took.
-    private static final int PAUSE_FACTOR = 8;
+    private static final int BACKOFF_FACTOR = 8;
 
     static {
         var ceiling = MemoryCeiling.PROCESS;
@@ -32,14 +32,14 @@ final class ScriptQuota implements MemoryQuota {
     /// When the heap last had no room for this run, and for how long the refusal is repeated; 0 for not at all.
     private long refusedAtNs;
 
-    private long pauseNs;
+    private long backoffNs;
 
     /// Copies the text of a script or library to the heap. Its body is copied once more before it is charged.
     ///
     /// @throws CommandException if it is from a client, and the heap has no room for both copies
     static byte[] copy(Call call, Slice text, int bytesMax) {
         long bytes = 2L * Math.min(text.length(), bytesMax);
-        if (bytes > FREE_BYTES && !call.isFromServer() && !MeasuredHeap.hasRoomForTemporary(bytes)) {
+        if (bytes > UNCHARGED_BYTES_MAX && !call.isFromServer() && !MeasuredHeap.hasRoomForTemporary(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
         return text.toBytes(bytesMax);
@@ -55,15 +55,15 @@ final class ScriptQuota implements MemoryQuota {
         }
         var quota = new ScriptQuota();
         long expectedBytes = LuaCode.bytesToCompile(source);
-        quota.require(expectedBytes, expectedBytes);
+        quota.requireRoom(expectedBytes, expectedBytes);
         try {
             return LuaCode.compile(source, name, (bytes, newBytes) -> {
                 if (bytes > expectedBytes) {
-                    quota.require(bytes, newBytes);
+                    quota.requireRoom(bytes, newBytes);
                 }
             });
         } finally {
-            quota.end();
+            quota.releaseAll();
         }
     }
 
@@ -72,24 +72,24 @@ final class ScriptQuota implements MemoryQuota {
     ///
     /// @throws CommandException if memory that no count has found fills the heap
     static void requireRoomForVariables() {
-        if (!MeasuredHeap.allowsGrowth(FREE_BYTES / 8, FREE_BYTES / 8)) {
+        if (!MeasuredHeap.allowsGrowth(UNCHARGED_BYTES_MAX / 8, UNCHARGED_BYTES_MAX / 8)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 
-    private void require(long bytes, long newBytes) {
-        if (bytes > FREE_BYTES && !tryResize(bytes, newBytes, 0)) {
+    private void requireRoom(long bytes, long newBytes) {
+        if (bytes > UNCHARGED_BYTES_MAX && !tryResize(bytes, newBytes, 0)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 
-    /// Limits a run until [#end()].
+    /// Limits a run until [#releaseAll()].
     void begin(LuaRun run) {
-        run.setQuota(this, FREE_BYTES);
+        run.setQuota(this, UNCHARGED_BYTES_MAX);
     }
 
-    void end() {
-        pauseNs = 0;
+    void releaseAll() {
+        backoffNs = 0;
         grant.resize(0);
         if (account.usedBytes() > 0) {
             account.release(account.usedBytes());
@@ -98,7 +98,7 @@ final class ScriptQuota implements MemoryQuota {
 
     @Override
     public boolean tryResize(long bytes, long newBytes, long slotBytes) {
-        long growth = Math.max(0, bytes - FREE_BYTES) - account.usedBytes();
+        long growth = Math.max(0, bytes - UNCHARGED_BYTES_MAX) - account.usedBytes();
         if (!account.tryCharge(growth)) {
             return false;
         }
@@ -114,14 +114,14 @@ final class ScriptQuota implements MemoryQuota {
     /// Each refusal costs a garbage collection, and a script that catches the error can ask again at once.
     private boolean hasRoomInHeap(long newBytes) {
         long startedNs = System.nanoTime();
-        if (pauseNs > 0 && startedNs - refusedAtNs < pauseNs) {
+        if (backoffNs > 0 && startedNs - refusedAtNs < backoffNs) {
             return false;
         }
         if (MeasuredHeap.hasRoomForClient(newBytes)) {
             return true;
         }
         refusedAtNs = System.nanoTime();
-        pauseNs = PAUSE_FACTOR * (refusedAtNs - startedNs);
+        backoffNs = BACKOFF_FACTOR * (refusedAtNs - startedNs);
         return false;
     }
 

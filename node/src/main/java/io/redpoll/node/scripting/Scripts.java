@@ -23,20 +23,23 @@ public final class Scripts implements AutoCloseable {
     private final ThreadLocal<ScriptEngine> engines;
     private final LongCommands longCommands;
     private final ScheduledExecutorService timer;
-    private final LongSupplier busyReplyMs;
-    private final RunningScripts running = new RunningScripts();
+    private final LongSupplier busyReplyThresholdMs;
+    private final RunningScripts runningScripts = new RunningScripts();
     private final ScriptInterrupter interrupter =
-            new ScriptInterrupter(running, script -> script.register(this::register));
+            new ScriptInterrupter(runningScripts, script -> script.registerAsLongCommand(this::registerAsLongCommand));
 
-    /// @param busyReplyMs how long a script may run before other clients get BUSY
+    /// @param busyReplyThresholdMs how long a script may run before other clients get BUSY
     /// @param version the Redis version that scripts see
     public Scripts(
-            LongCommands longCommands, ScheduledExecutorService timer, LongSupplier busyReplyMs, String version) {
+            LongCommands longCommands,
+            ScheduledExecutorService timer,
+            LongSupplier busyReplyThresholdMs,
+            String version) {
         this.longCommands = longCommands;
         this.timer = timer;
-        this.busyReplyMs = busyReplyMs;
+        this.busyReplyThresholdMs = busyReplyThresholdMs;
         var globals = new ScriptGlobals(version);
-        this.engines = ThreadLocal.withInitial(() -> new ScriptEngine(globals, running.newSlot()));
+        this.engines = ThreadLocal.withInitial(() -> new ScriptEngine(globals, runningScripts.newSlot()));
     }
 
     /// The engine of the calling thread.
@@ -47,7 +50,7 @@ public final class Scripts implements AutoCloseable {
     /// The script or function that has run for the longest time; null if none runs.
     @Nullable
     RunningScript longestRunning() {
-        return running.all().stream()
+        return runningScripts.all().stream()
                 .min(Comparator.comparingLong(script -> script.startedNs))
                 .orElse(null);
     }
@@ -75,22 +78,22 @@ public final class Scripts implements AutoCloseable {
     /// @param name the SHA1 of a script, the name of a function
     /// @throws CommandException the script's error
     /// @throws OffloadException if it must run on another thread
-    void run(Call call, String name, ScriptFlags flags, boolean mustRead, ScriptHistory history, Body body) {
+    void run(Call call, String name, ScriptFlags flags, boolean isReadOnly, ScriptHistory history, Body body) {
         if (!call.session().isOffloaded()) {
             call.control().sendToMonitors(call);
         }
         // The arguments are copied for the script, and often again for the command that it calls.
-        call.expectBytes(2 * ScriptArguments.bytes(call));
+        call.expectBytes(2 * ScriptArguments.heapBytes(call));
         if ((!history.isQuick() || call.control().isLoopHandedOff()) && call.mayMoveToWorker()) {
             throw OffloadException.INSTANCE;
         }
         if (isAtMemoryLimit() && !call.isFromServer()) {
             throw CommandException.OUT_OF_MEMORY;
         }
-        call.memory().reserveHeap(ScriptArguments.bytes(call));
+        call.memory().reserveHeap(ScriptArguments.heapBytes(call));
         boolean locksAllSlots = history.needsAllSlots();
         while (true) {
-            var bounds = new ScriptCalls.Bounds(flags, mustRead, locksAllSlots, body);
+            var bounds = new ScriptCalls.Bounds(flags, isReadOnly, locksAllSlots, body);
             try {
                 call.control().runScript(call, bounds, calls -> run(call, name, calls, history, body, bounds));
                 return;
@@ -109,7 +112,7 @@ public final class Scripts implements AutoCloseable {
         // A load would skip a refused script, and has no clients that take its heap.
         var acceptedQuota = call.isFromServer() && !call.data().isLoading() ? new AcceptedCodeQuota() : null;
         if (acceptedQuota != null) {
-            call.data().requireReplicaHeap(ScriptArguments.bytes(call));
+            call.data().requireReplicaHeap(ScriptArguments.heapBytes(call));
         }
         var engine = engines.get();
         var run = body.begin(engine);
@@ -117,13 +120,13 @@ public final class Scripts implements AutoCloseable {
         var script = new RunningScript(engine, run, calls, name, body.isFunction(), call, holdsAllSlots);
         run.attach(script);
         if (acceptedQuota != null) {
-            run.setQuota(acceptedQuota, ScriptQuota.FREE_BYTES);
+            run.setQuota(acceptedQuota, ScriptQuota.UNCHARGED_BYTES_MAX);
         } else if (!call.isFromServer()) {
             engine.quota.begin(run);
         }
-        engine.running.begin(script);
+        engine.runningScriptSlot.begin(script);
         if (call.session().isOffloaded()) {
-            script.register(this::register);
+            script.registerAsLongCommand(this::registerAsLongCommand);
         } else {
             interrupter.onScriptStart();
         }
@@ -139,20 +142,20 @@ public final class Scripts implements AutoCloseable {
             new LuaReplyWriter(run, call.reply(), calls.reply().protocol()).write(result);
         } catch (LuaError error) {
             ranToEnd = true;
-            var text = ScriptEngine.text(error, name);
-            throw CommandException.ofScript(text, ScriptEngine.isCounted(error.value()));
+            var text = ScriptEngine.formatUncaughtError(error, name);
+            throw CommandException.ofScript(text, ScriptEngine.isErrorAlreadyCounted(error.value()));
         } catch (LuaStopped stopped) {
             throw script.stopError();
         } finally {
             body.end(run);
-            engine.running.end();
-            engine.end();
+            engine.runningScriptSlot.end();
+            engine.endRun();
             script.end();
             if (ranToEnd) {
                 history.recordRun(calls.usedOnlyDeclaredKeys(), calls.elapsedNs());
             }
             if (acceptedQuota != null) {
-                acceptedQuota.end();
+                acceptedQuota.releaseAll();
                 if (acceptedQuota.hasRefused()) { // the script may have caught that error
                     call.data().refuseIfReplicating();
                 }
@@ -164,9 +167,10 @@ public final class Scripts implements AutoCloseable {
     /// `busy-reply-threshold`.
     ///
     /// @return a task that must run when the script has ended
-    private Runnable register(RunningScript script) {
+    private Runnable registerAsLongCommand(RunningScript script) {
         var registration = longCommands.begin(script.holdsAllSlots);
-        var busyTimer = timer.schedule(registration::markOverdue, busyReplyMs.getAsLong(), TimeUnit.MILLISECONDS);
+        var busyTimer =
+                timer.schedule(registration::markOverdue, busyReplyThresholdMs.getAsLong(), TimeUnit.MILLISECONDS);
         return () -> {
             busyTimer.cancel(false);
             registration.end();
@@ -176,19 +180,19 @@ public final class Scripts implements AutoCloseable {
     /// Stops the running scripts, or the running functions, that can be stopped.
     ///
     /// @throws CommandException if none is running, or none can be stopped
-    void kill(boolean functions) {
+    void kill(boolean killsFunctions) {
         boolean isAnyRunning = false;
         boolean killed = false;
-        for (var script : running.all()) {
-            if (script.isFunction == functions) {
+        for (var script : runningScripts.all()) {
+            if (script.isFunction == killsFunctions) {
                 isAnyRunning = true;
                 killed |= script.kill();
             }
         }
         if (!isAnyRunning) {
-            throw running.isEmpty()
+            throw runningScripts.isEmpty()
                     ? CommandException.NO_SCRIPT_RUNNING
-                    : functions ? CommandException.BUSY : CommandException.BUSY_FUNCTION;
+                    : killsFunctions ? CommandException.BUSY : CommandException.BUSY_FUNCTION;
         }
         if (!killed) {
             throw CommandException.UNKILLABLE;
@@ -197,16 +201,16 @@ public final class Scripts implements AutoCloseable {
 
     @Override
     public void close() {
-        running.forEach(script -> script.run.stop());
+        runningScripts.forEach(script -> script.run.stop());
         interrupter.close();
     }
 
     /// Lets scripts run without compiled code while the process is above its ceiling. At the memory limit, stops
     /// those that have run for a second. Called periodically.
-    public void followCeiling() {
+    public void enforceMemoryCeiling() {
         LuaCode.pauseCompiledFunctions(!MemoryCeiling.PROCESS.hasRoom(0));
         if (isAtMemoryLimit()) {
-            for (var script : running.all()) {
+            for (var script : runningScripts.all()) {
                 if (System.nanoTime() - script.startedNs > TimeUnit.SECONDS.toNanos(1)) {
                     script.stopForMemory();
                 }

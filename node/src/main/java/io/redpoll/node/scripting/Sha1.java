@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// The SHA1 that identifies a script. Its 40 lower-case hexadecimal digits are stored as ASCII bytes, eight in each
 /// `long`, in memory order.
 record Sha1(long first, long second, long third, long fourth, long fifth) {
-    private static final int LENGTH = 40;
+    private static final int HEX_LENGTH = 40;
     /// The ASCII bit that distinguishes lower case from upper case; digits have it, too.
-    private static final long LOWER_CASE = 0x2020_2020_2020_2020L;
+    private static final long LOWER_CASE_BITS = 0x2020_2020_2020_2020L;
 
     private static final ThreadLocal<MessageDigest> DIGEST = ThreadLocal.withInitial(() -> {
         try {
@@ -27,7 +27,7 @@ record Sha1(long first, long second, long third, long fourth, long fifth) {
 
     /// Parses the SHA1 from a client, in either case; null if it is not valid.
     static @Nullable Sha1 of(Slice name) {
-        if (name.length() != LENGTH) {
+        if (name.length() != HEX_LENGTH) {
             return null;
         }
         long first = Memory.getLong(name.address());
@@ -35,30 +35,34 @@ record Sha1(long first, long second, long third, long fourth, long fifth) {
         long third = Memory.getLong(name.address() + 16);
         long fourth = Memory.getLong(name.address() + 24);
         long fifth = Memory.getLong(name.address() + 32);
-        boolean isText = isText(first) && isText(second) && isText(third) && isText(fourth) && isText(fifth);
+        boolean isText = hasNoControlCharacter(first)
+                && hasNoControlCharacter(second)
+                && hasNoControlCharacter(third)
+                && hasNoControlCharacter(fourth)
+                && hasNoControlCharacter(fifth);
         return isText
                 ? new Sha1(
-                        first | LOWER_CASE,
-                        second | LOWER_CASE,
-                        third | LOWER_CASE,
-                        fourth | LOWER_CASE,
-                        fifth | LOWER_CASE)
+                        first | LOWER_CASE_BITS,
+                        second | LOWER_CASE_BITS,
+                        third | LOWER_CASE_BITS,
+                        fourth | LOWER_CASE_BITS,
+                        fifth | LOWER_CASE_BITS)
                 : null;
     }
 
     /// Whether none of eight bytes is a control character, which would become a digit when converted to lower case.
-    private static boolean isText(long bytes) {
-        return ((bytes | bytes >>> 1) & LOWER_CASE) == LOWER_CASE;
+    private static boolean hasNoControlCharacter(long bytes) {
+        return ((bytes | bytes >>> 1) & LOWER_CASE_BITS) == LOWER_CASE_BITS;
     }
 
     static Sha1 ofContent(byte[] content) {
-        var digits = ByteBuffer.wrap(hex(content).getBytes(StandardCharsets.US_ASCII))
+        var digits = ByteBuffer.wrap(hexDigest(content).getBytes(StandardCharsets.US_ASCII))
                 .order(ByteOrder.nativeOrder());
         return new Sha1(digits.getLong(), digits.getLong(), digits.getLong(), digits.getLong(), digits.getLong());
     }
 
     /// The SHA1 of some bytes, in lower-case hexadecimal digits.
-    static String hex(byte[] content) {
+    static String hexDigest(byte[] content) {
         return HexFormat.of().formatHex(DIGEST.get().digest(content));
     }
 
@@ -70,7 +74,7 @@ record Sha1(long first, long second, long third, long fourth, long fifth) {
     /// Returns the 40 hexadecimal digits.
     @Override
     public String toString() {
-        var digits = ByteBuffer.allocate(LENGTH).order(ByteOrder.nativeOrder());
+        var digits = ByteBuffer.allocate(HEX_LENGTH).order(ByteOrder.nativeOrder());
         digits.putLong(first).putLong(second).putLong(third).putLong(fourth).putLong(fifth);
         return new String(digits.array(), StandardCharsets.US_ASCII);
     }

@@ -27,7 +27,7 @@ final class AbsentCommands {
             sentinel|slaves""".split("\\s+", -1));
 
     /// The commands and categories of all modules that come with Redis 8.
-    private static final Pattern OF_MODULES =
+    private static final Pattern MODULE_COMMAND_PATTERN =
             Pattern.compile("(bf|cf|cms|_?ft|json|search|tdigest|timeseries|topk|ts)\\.[\\w|-]{1,64}"
                     + "|@(bloom|cms|cuckoo|json|search|tdigest|timeseries|topk)");
 
@@ -38,7 +38,7 @@ final class AbsentCommands {
     /// @param name in lower case; a category has its at sign
     static boolean contains(String name, CommandTable table) {
         return NAMES.contains(name)
-                || OF_MODULES.matcher(name).matches()
+                || MODULE_COMMAND_PATTERN.matcher(name).matches()
                 || table.allCommands().stream().anyMatch(command -> command.name.equals(name));
     }
 }

@@ -15,13 +15,13 @@ import java.util.List;
 ///
 /// @param isEnabled whether anybody can log in as this user
 /// @param takesAnyPassword `nopass`
-/// @param hashes SHA-256 of each password, in lower-case hexadecimal digits
+/// @param passwordHashes SHA-256 of each password, in lower-case hexadecimal digits
 /// @param skipsSanitizing `skip-sanitize-payload`, which has no effect: RESTORE checks every payload
 /// @param selectors further permissions; a command must be allowed by the user's own or by one of these
 record Account(
         boolean isEnabled,
         boolean takesAnyPassword,
-        List<String> hashes,
+        List<String> passwordHashes,
         boolean skipsSanitizing,
         Permissions permissions,
         List<Permissions> selectors) {
@@ -32,21 +32,21 @@ record Account(
             NEW.withPermissions(Permissions.NONE.withChannels(ChannelRules.EVERYTHING), List.of());
 
     /// The default user if nothing is configured.
-    static final Account OPEN = new Account(true, true, List.of(), false, Permissions.EVERYTHING, List.of());
+    static final Account UNRESTRICTED = new Account(true, true, List.of(), false, Permissions.EVERYTHING, List.of());
 
     /// The heap size of the hash of a password.
     private static final long HASH_BYTES = 112;
 
-    private static final String WRONG_HASH =
+    private static final String INVALID_HASH_MESSAGE =
             "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters";
 
     /// Returns this account with one more rule applied.
     ///
     /// @param rule the rule, with one character for each byte; a selector with its parentheses is one rule
     /// @param initial the account that the rule `reset` returns to
-    Account with(String rule, CommandTable table, Account initial) throws RuleException {
+    Account withRule(String rule, CommandTable table, Account initial) throws RuleException {
         if (rule.isEmpty()) {
-            throw RuleException.syntax();
+            throw RuleException.syntaxError();
         }
         var operand = rule.substring(1);
         return switch (rule.charAt(0)) {
@@ -55,66 +55,66 @@ record Account(
             case '<' -> withoutHash(hash(operand));
             case '!' -> withoutHash(requireValidHash(operand));
             case '(' -> withSelector(operand, table, initial);
-            default -> withWord(rule, table, initial);
+            default -> withKeywordRule(rule, table, initial);
         };
     }
 
-    private Account withWord(String rule, CommandTable table, Account initial) throws RuleException {
+    private Account withKeywordRule(String rule, CommandTable table, Account initial) throws RuleException {
         return switch (Ascii.toLowerCase(rule)) {
-            case "on" -> enabled(true);
-            case "off" -> enabled(false);
+            case "on" -> withEnabled(true);
+            case "off" -> withEnabled(false);
             case "nopass" -> new Account(isEnabled, true, List.of(), skipsSanitizing, permissions, selectors);
             case "resetpass" -> new Account(isEnabled, false, List.of(), skipsSanitizing, permissions, selectors);
-            case "skip-sanitize-payload" -> sanitizing(false);
-            case "sanitize-payload" -> sanitizing(true);
+            case "skip-sanitize-payload" -> withSanitizing(false);
+            case "sanitize-payload" -> withSanitizing(true);
             case "clearselectors" -> withPermissions(permissions, List.of());
             case "reset" -> initial;
-            default -> withPermissions(permissions.with(rule, table), selectors);
+            default -> withPermissions(permissions.withRule(rule, table), selectors);
         };
     }
 
-    private Account enabled(boolean is) {
-        return new Account(is, takesAnyPassword, hashes, skipsSanitizing, permissions, selectors);
+    private Account withEnabled(boolean enabled) {
+        return new Account(enabled, takesAnyPassword, passwordHashes, skipsSanitizing, permissions, selectors);
     }
 
-    private Account sanitizing(boolean does) {
-        return new Account(isEnabled, takesAnyPassword, hashes, !does, permissions, selectors);
+    private Account withSanitizing(boolean sanitizes) {
+        return new Account(isEnabled, takesAnyPassword, passwordHashes, !sanitizes, permissions, selectors);
     }
 
     private Account withPermissions(Permissions next, List<Permissions> nextSelectors) {
-        return new Account(isEnabled, takesAnyPassword, hashes, skipsSanitizing, next, nextSelectors);
+        return new Account(isEnabled, takesAnyPassword, passwordHashes, skipsSanitizing, next, nextSelectors);
     }
 
     private Account withSelector(String rest, CommandTable table, Account initial) throws RuleException {
         if (!rest.endsWith(")")) {
-            throw RuleException.syntax();
+            throw RuleException.syntaxError();
         }
         var selector = Permissions.NONE.withChannels(initial.permissions.channels());
         for (var rule : rest.substring(0, rest.length() - 1).split(" ", -1)) {
             if (rule.endsWith(")")) {
-                throw RuleException.syntax(); // in a file, the selector would end here
+                throw RuleException.syntaxError(); // in a file, the selector would end here
             }
             if (!rule.isEmpty()) {
-                selector = selector.with(rule, table);
+                selector = selector.withRule(rule, table);
             }
         }
-        Permissions.requireRoom(selectors.size());
+        Permissions.requireBelowRuleLimit(selectors.size());
         var next = new ArrayList<>(selectors);
         next.add(selector);
         return withPermissions(permissions, List.copyOf(next));
     }
 
     private Account withHash(String hash) throws RuleException {
-        var next = new ArrayList<>(hashes);
+        var next = new ArrayList<>(passwordHashes);
         if (!next.contains(hash)) {
-            Permissions.requireRoom(next.size());
+            Permissions.requireBelowRuleLimit(next.size());
             next.add(hash);
         }
         return new Account(isEnabled, false, List.copyOf(next), skipsSanitizing, permissions, selectors);
     }
 
     private Account withoutHash(String hash) throws RuleException {
-        var next = new ArrayList<>(hashes);
+        var next = new ArrayList<>(passwordHashes);
         if (!next.remove(hash)) {
             throw new RuleException("The password you are trying to remove from the user does not exist");
         }
@@ -123,7 +123,7 @@ record Account(
 
     private static String requireValidHash(String hash) throws RuleException {
         if (!hash.matches("[0-9a-f]{64}")) {
-            throw new RuleException(WRONG_HASH);
+            throw new RuleException(INVALID_HASH_MESSAGE);
         }
         return hash;
     }
@@ -139,14 +139,14 @@ record Account(
 
     /// Whether somebody with this password can log in. Takes the same time for all wrong passwords.
     boolean acceptsPassword(Slice password) {
-        return password.length() <= Slice.TEXT_BYTES_MAX && acceptsPassword(Users.text(password));
+        return password.length() <= Slice.TEXT_BYTES_MAX && acceptsPassword(Users.toLatin1(password));
     }
 
     /// @param password with one character for each byte
     boolean acceptsPassword(String password) {
         var given = hash(password).getBytes(StandardCharsets.US_ASCII);
         boolean matches = takesAnyPassword;
-        for (var hash : hashes) {
+        for (var hash : passwordHashes) {
             matches |= MessageDigest.isEqual(hash.getBytes(StandardCharsets.US_ASCII), given);
         }
         return matches && isEnabled;
@@ -154,8 +154,8 @@ record Account(
 
     /// Whether a command without keys and channels is allowed.
     boolean mayRun(Command command) {
-        return permissions.commands().allowAlways(command)
-                || selectors.stream().anyMatch(selector -> selector.commands().allowAlways(command));
+        return permissions.commands().allowsWithAnyArguments(command)
+                || selectors.stream().anyMatch(selector -> selector.commands().allowsWithAnyArguments(command));
     }
 
     /// An account that can log in with any of these passwords, and has no permissions.
@@ -180,17 +180,17 @@ record Account(
     }
 
     /// An estimate of the heap that the account takes.
-    long bytes() {
-        return HASH_BYTES * hashes.size()
-                + permissions.bytes()
-                + selectors.stream().mapToLong(Permissions::bytes).sum();
+    long heapBytes() {
+        return HASH_BYTES * passwordHashes.size()
+                + permissions.heapBytes()
+                + selectors.stream().mapToLong(Permissions::heapBytes).sum();
     }
 
     /// The format of ACL LIST: the rules that create this account from [#NEW].
     @Override
     public String toString() {
         var words = new ArrayList<>(flags());
-        hashes.forEach(hash -> words.add("#" + hash));
+        passwordHashes.forEach(hash -> words.add("#" + hash));
         words.add(permissions.toString());
         selectors.forEach(selector -> words.add("(" + selector + ")"));
         return String.join(" ", words);

@@ -26,30 +26,30 @@ import java.util.function.Supplier;
 
 /// The ACL commands: users and their permissions.
 public final class AclCommands implements Family {
-    private static final int PASSWORD_BITS = 256;
+    private static final int DEFAULT_PASSWORD_BITS = 256;
     private static final int PASSWORD_BITS_MAX = 4096;
-    private static final int LOG_SHOWN = 10;
+    private static final int DEFAULT_LOG_COUNT = 10;
 
     /// How many copies of a user's text can exist while a reply is written.
     private static final int TEXT_COPIES = 4;
 
-    private static final String NO_FILE =
+    private static final String NO_ACL_FILE_MESSAGE =
             "This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER"
                     + " command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in"
                     + " order to store users in the Redis configuration.";
 
     private final Users users;
     private final AclLog log;
-    private final UserChanges changes;
+    private final UserChanges userChanges;
     private final SecureRandom random = new SecureRandom();
-    private final Supplier<CommandTable> table;
+    private final Supplier<CommandTable> commandTable;
 
-    /// @param table supplies the table of all commands
-    public AclCommands(Users users, AclLog log, UserChanges changes, Supplier<CommandTable> table) {
+    /// @param commandTable supplies the table of all commands
+    public AclCommands(Users users, AclLog log, UserChanges userChanges, Supplier<CommandTable> commandTable) {
         this.users = users;
         this.log = log;
-        this.changes = changes;
-        this.table = table;
+        this.userChanges = userChanges;
+        this.commandTable = commandTable;
     }
 
     @Override
@@ -75,9 +75,9 @@ public final class AclCommands implements Family {
         call.requireArgumentsFitHeap(2);
         var rules = new ArrayList<String>();
         for (int i = 3; i < call.count(); i++) {
-            rules.add(Users.text(call.at(i)));
+            rules.add(Users.toLatin1(call.at(i)));
         }
-        changes.set(call, Users.text(call.at(2)), rules, table.get());
+        userChanges.setUser(call, Users.toLatin1(call.at(2)), rules, commandTable.get());
     }
 
     final Command aclDeluser = runs("acl|deluser username [username ...]", ADMIN, NOSCRIPT, LOADING, STALE)
@@ -91,9 +91,9 @@ public final class AclCommands implements Family {
         call.requireArgumentsFitHeap(2);
         var names = new ArrayList<String>();
         for (int i = 2; i < call.count(); i++) {
-            names.add(Users.text(call.at(i)));
+            names.add(Users.toLatin1(call.at(i)));
         }
-        changes.remove(call, names, table.get());
+        userChanges.removeUsers(call, names, commandTable.get());
     }
 
     final Command aclGetuser = runs("acl|getuser username", ADMIN, NOSCRIPT, LOADING, STALE)
@@ -103,21 +103,21 @@ public final class AclCommands implements Family {
 
     /// Replies with a map, or nil if there is no such user.
     void aclGetuser(Call call) {
-        var user = users.find(Users.text(call.at(2)));
+        var user = users.find(Users.toLatin1(call.at(2)));
         var reply = call.reply();
         if (user == null) {
             reply.nil();
             return;
         }
-        call.memory().reserveHeap(TEXT_COPIES * user.bytes());
+        call.memory().reserveHeap(TEXT_COPIES * user.heapBytes());
         var account = user.account();
         reply.map(7);
         reply.bulk("flags");
         reply.set(account.flags().size());
         account.flags().forEach(reply::bulk);
         reply.bulk("passwords");
-        reply.array(account.hashes().size());
-        account.hashes().forEach(reply::bulk);
+        reply.array(account.passwordHashes().size());
+        account.passwordHashes().forEach(reply::bulk);
         write(account.permissions(), reply);
         reply.bulk("selectors");
         reply.array(account.selectors().size());
@@ -132,14 +132,14 @@ public final class AclCommands implements Family {
         reply.bulk("commands");
         reply.bulk(permissions.commands().toString());
         reply.bulk("keys");
-        reply.bulk(bytes(permissions.keys().toString()));
+        reply.bulk(latin1Bytes(permissions.keys().toString()));
         reply.bulk("channels");
-        reply.bulk(bytes(permissions.channels().toString()));
+        reply.bulk(latin1Bytes(permissions.channels().toString()));
         reply.bulk("databases");
         reply.bulk(permissions.databases().toString());
     }
 
-    private static byte[] bytes(String latin) {
+    private static byte[] latin1Bytes(String latin) {
         return latin.getBytes(StandardCharsets.ISO_8859_1);
     }
 
@@ -151,10 +151,10 @@ public final class AclCommands implements Family {
     /// Replies with a line for each user.
     void aclList(Call call) {
         var all = users.all();
-        long largestBytes = all.stream().mapToLong(AclUser::bytes).max().orElse(0);
+        long largestBytes = all.stream().mapToLong(AclUser::heapBytes).max().orElse(0);
         call.memory().reserveHeap(TEXT_COPIES * largestBytes);
         call.reply().array(all.size());
-        all.forEach(user -> call.reply().bulk(bytes(user.toString())));
+        all.forEach(user -> call.reply().bulk(latin1Bytes(user.toString())));
     }
 
     final Command aclUsers = runs("acl|users", ADMIN, NOSCRIPT, LOADING, STALE)
@@ -166,7 +166,7 @@ public final class AclCommands implements Family {
     void aclUsers(Call call) {
         var all = users.all();
         call.reply().array(all.size());
-        all.forEach(user -> call.reply().bulk(bytes(user.name())));
+        all.forEach(user -> call.reply().bulk(latin1Bytes(user.name())));
     }
 
     final Command aclWhoami = runs("acl|whoami", NOSCRIPT, LOADING, STALE)
@@ -176,7 +176,7 @@ public final class AclCommands implements Family {
 
     /// Replies with the name.
     void aclWhoami(Call call) {
-        call.reply().bulk(bytes(call.session().user().name()));
+        call.reply().bulk(latin1Bytes(call.session().user().name()));
     }
 
     final Command aclCat = runs("acl|cat [category]", NOSCRIPT, LOADING, STALE)
@@ -201,7 +201,7 @@ public final class AclCommands implements Family {
         var word = call.at(2).toString();
         for (var category : Category.values()) {
             if (category.protocolName().equals(Ascii.toLowerCase(word))) {
-                var commands = table.get().allCommands().stream()
+                var commands = commandTable.get().allCommands().stream()
                         .filter(command -> command.categories().contains(category))
                         .toList();
                 reply.array(commands.size());
@@ -219,7 +219,7 @@ public final class AclCommands implements Family {
 
     /// Replies with hexadecimal digits, four bits each.
     void aclGenpass(Call call) {
-        long bits = PASSWORD_BITS;
+        long bits = DEFAULT_PASSWORD_BITS;
         if (call.count() > 2) {
             bits = call.at(2).isLong() ? call.at(2).toLong() : 0;
             if (call.count() > 3 || bits <= 0 || bits > PASSWORD_BITS_MAX) {
@@ -247,7 +247,7 @@ public final class AclCommands implements Family {
             call.reply().ok();
             return;
         }
-        long count = LOG_SHOWN;
+        long count = DEFAULT_LOG_COUNT;
         if (call.count() > 2) {
             count = Math.clamp(call.longAt(2), 0, Integer.MAX_VALUE);
         }
@@ -262,17 +262,17 @@ public final class AclCommands implements Family {
         reply.bulk("count");
         reply.integer(entry.count());
         reply.bulk("reason");
-        reply.bulk(entry.reason().word());
+        reply.bulk(entry.reason().logName());
         reply.bulk("context");
         reply.bulk(Ascii.toLowerCase(entry.context().name()));
         reply.bulk("object");
-        reply.bulk(bytes(entry.object()));
+        reply.bulk(latin1Bytes(entry.object()));
         reply.bulk("username");
-        reply.bulk(bytes(entry.user()));
+        reply.bulk(latin1Bytes(entry.user()));
         reply.bulk("age-seconds");
         reply.real((call.nowMs() - entry.createdMs()) / 1000.0);
         reply.bulk("client-info");
-        reply.bulk(bytes(entry.client()));
+        reply.bulk(latin1Bytes(entry.clientInfo()));
         reply.bulk("entry-id");
         reply.integer(entry.id());
         reply.bulk("timestamp-created");
@@ -289,11 +289,11 @@ public final class AclCommands implements Family {
     /// Replies with OK, or the reason as text.
     void aclDryrun(Call call) {
         call.markSecretFrom(4);
-        var user = users.find(Users.text(call.at(2)));
+        var user = users.find(Users.toLatin1(call.at(2)));
         if (user == null) {
             throw CommandException.error("User '" + call.at(2) + "' not found");
         }
-        var command = table.get().find(call.at(3));
+        var command = commandTable.get().find(call.at(3));
         if (command == null) {
             throw CommandException.error("Command '" + call.at(3) + "' not found");
         }
@@ -305,11 +305,12 @@ public final class AclCommands implements Family {
         if (!meant.acceptsArgumentCount(call.count() - 3)) {
             throw CommandException.wrongNumberOfArguments(meant.name);
         }
-        var denial = user.denial(meant, call.from(3), call.session().db(), call.keyPositions(), PatternMatcher.begin());
+        var denial =
+                user.findDenial(meant, call.from(3), call.session().db(), call.keyPositions(), PatternMatcher.begin());
         if (denial == null) {
             call.reply().ok();
         } else {
-            call.reply().bulk(bytes(denial.explanation(user.name())));
+            call.reply().bulk(latin1Bytes(denial.dryRunExplanation(user.name())));
         }
     }
 
@@ -322,7 +323,7 @@ public final class AclCommands implements Family {
     /// that subscribe to a channel which is no longer allowed.
     void aclLoad(Call call) {
         try {
-            changes.load(call, requireFile(), table.get());
+            userChanges.loadAclFile(call, requireFile(), commandTable.get());
         } catch (IOException e) {
             throw CommandException.error("Error loading ACLs, opening file: " + e.getMessage());
         }
@@ -337,7 +338,7 @@ public final class AclCommands implements Family {
     /// Replies with OK when the file is on disk.
     void aclSave(Call call) {
         try {
-            changes.save(requireFile());
+            userChanges.saveAclFile(requireFile());
         } catch (IOException e) {
             throw CommandException.error(
                     "There was an error trying to save the ACLs. Please check the server logs for more"
@@ -347,9 +348,9 @@ public final class AclCommands implements Family {
     }
 
     private AclFile requireFile() {
-        var file = changes.file();
+        var file = userChanges.aclFile();
         if (file == null) {
-            throw CommandException.error(NO_FILE);
+            throw CommandException.error(NO_ACL_FILE_MESSAGE);
         }
         return file;
     }

@@ -15,20 +15,20 @@ import java.util.function.IntSupplier;
 /// The refused logins and commands that ACL LOG shows, the latest first. Safe for any thread.
 public final class AclLog {
     /// The same refusal within this time is counted in one entry, as in Redis.
-    private static final long COUNTED_TOGETHER_MS = 60_000;
+    private static final long GROUPING_WINDOW_MS = 60_000;
 
-    private final IntSupplier lengthMax;
-    private final Function<Session, String> describe;
+    private final IntSupplier entriesMax;
+    private final Function<Session, String> describeClient;
     private final Clock clock;
-    private final AuditLog audit;
-    private final RecentEntries<Entry> entries =
-            new RecentEntries<>(entry -> (long) entry.object.length() + entry.user.length() + entry.client.length());
-    private final Map<Denial.Reason, LongAdder> counts = new EnumMap<>(Denial.Reason.class);
+    private final AuditLog auditLog;
+    private final RecentEntries<Entry> entries = new RecentEntries<>(
+            entry -> (long) entry.object.length() + entry.user.length() + entry.clientInfo.length());
+    private final Map<Denial.Reason, LongAdder> denialCounts = new EnumMap<>(Denial.Reason.class);
     private long nextId;
 
     /// One refusal, or several equal ones.
     ///
-    /// @param client in the format of CLIENT LIST, at the last refusal
+    /// @param clientInfo in the format of CLIENT LIST, at the last refusal
     record Entry(
             long id,
             long count,
@@ -38,8 +38,8 @@ public final class AclLog {
             String user,
             long createdMs,
             long updatedMs,
-            String client) {
-        boolean isSame(Denial denial, Authorization.Context otherContext, String otherUser) {
+            String clientInfo) {
+        boolean isSameDenial(Denial denial, Authorization.Context otherContext, String otherUser) {
             return reason == denial.reason()
                     && context == otherContext
                     && object.equals(denial.object())
@@ -47,46 +47,46 @@ public final class AclLog {
         }
     }
 
-    /// @param lengthMax `acllog-max-len`
-    /// @param describe returns a client in the format of CLIENT LIST
-    public AclLog(IntSupplier lengthMax, Function<Session, String> describe, Clock clock, AuditLog audit) {
-        this.lengthMax = lengthMax;
-        this.describe = describe;
+    /// @param entriesMax `acllog-max-len`
+    /// @param describeClient returns a client in the format of CLIENT LIST
+    public AclLog(IntSupplier entriesMax, Function<Session, String> describeClient, Clock clock, AuditLog auditLog) {
+        this.entriesMax = entriesMax;
+        this.describeClient = describeClient;
         this.clock = clock;
-        this.audit = audit;
+        this.auditLog = auditLog;
         for (var reason : Denial.Reason.values()) {
-            counts.put(reason, new LongAdder());
+            denialCounts.put(reason, new LongAdder());
         }
     }
 
     /// How often something was refused for this reason since the start, or since [#resetCounts()].
-    public long count(Denial.Reason reason) {
-        return Objects.requireNonNull(counts.get(reason)).sum();
+    public long denialCount(Denial.Reason reason) {
+        return Objects.requireNonNull(denialCounts.get(reason)).sum();
     }
 
     /// Resets the counters of refusals, for CONFIG RESETSTAT.
     public void resetCounts() {
-        counts.values().forEach(LongAdder::reset);
+        denialCounts.values().forEach(LongAdder::reset);
     }
 
     /// Logs a successful login.
-    void admitted(String user, Session client) {
-        audit.login(client, user, true);
+    void logLogin(String user, Session client) {
+        auditLog.logLogin(client, user, true);
     }
 
     /// Logs a refusal.
-    void denied(Denial denial, Authorization.Context context, String user, Session client) {
-        Objects.requireNonNull(counts.get(denial.reason())).increment();
+    void logDenial(Denial denial, Authorization.Context context, String user, Session client) {
+        Objects.requireNonNull(denialCounts.get(denial.reason())).increment();
         if (denial.reason() == Denial.Reason.AUTH) {
-            audit.login(client, user, false);
+            auditLog.logLogin(client, user, false);
         } else {
-            audit.refused(client, denial);
+            auditLog.logDenial(client, denial);
         }
-        var description = describe.apply(client);
+        var description = describeClient.apply(client);
         long nowMs = clock.nowMs();
         synchronized (this) {
-            var before = entries.removeNewestMatch(
-                    entry -> entry.isSame(denial, context, user) && nowMs - entry.updatedMs <= COUNTED_TOGETHER_MS);
+            var before = entries.removeNewestMatch(entry ->
+                    entry.isSameDenial(denial, context, user) && nowMs - entry.updatedMs <= GROUPING_WINDOW_MS);
             entries.add(
                     before == null
                             ? new Entry(
@@ -109,7 +109,7 @@ public final class AclLog {
                                     before.createdMs,
                                     nowMs,
                                     description),
-                    lengthMax.getAsInt());
+                    entriesMax.getAsInt());
         }
     }
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A user that ACL rules describe. The object stays the same as long as the user exists; sessions refer to it.
 public final class AclUser implements Authorization.UserWithRules {
-    private static final int OBJECT_BYTES = 192;
+    private static final int OBJECT_OVERHEAD_BYTES = 192;
     private static final int REMOVED_NAME_LENGTH_MAX = 256;
 
     private final AclLog log;
@@ -27,18 +27,19 @@ public final class AclUser implements Authorization.UserWithRules {
     /// Derived from the account, because the event loop reads it for each command.
     private volatile boolean isUnrestricted;
 
-    private volatile long bytes;
+    private volatile long heapBytes;
 
-    /// The result of [#words()], which the configuration shares. Each change asks for the words of all users.
+    /// The result of [#configWords()], which the configuration shares. Each change asks for the words of all
+    /// users.
     @GuardedBy("this")
-    private @Nullable List<String> words;
+    private @Nullable List<String> configWords;
 
     AclUser(String name, AclLog log, Account account) {
         this.name = name;
         this.log = log;
         this.account = account;
-        this.isUnrestricted = account.permissions().allowEverything();
-        this.bytes = ownBytes(name) + account.bytes();
+        this.isUnrestricted = account.permissions().allowsEverything();
+        this.heapBytes = heapBytesWithoutRules(name) + account.heapBytes();
     }
 
     @Override
@@ -55,13 +56,13 @@ public final class AclUser implements Authorization.UserWithRules {
         return account;
     }
 
-    synchronized void account(Account next) {
-        words = null;
+    synchronized void setAccount(Account next) {
+        configWords = null;
         // A command that runs at the same time is checked by the old rules or by the new ones, but never unchecked.
         isUnrestricted = false;
         account = next;
-        isUnrestricted = next.permissions().allowEverything();
-        bytes = ownBytes(name) + next.bytes();
+        isUnrestricted = next.permissions().allowsEverything();
+        heapBytes = heapBytesWithoutRules(name) + next.heapBytes();
     }
 
     /// Drops all rules and most of a long name. The user is not charged any more, but a connection that closes slowly,
@@ -69,18 +70,18 @@ public final class AclUser implements Authorization.UserWithRules {
     void shrinkAfterRemoval() {
         var fullName = name;
         name = fullName.substring(0, Math.min(fullName.length(), REMOVED_NAME_LENGTH_MAX));
-        account(Account.NEW);
+        setAccount(Account.NEW);
     }
 
     /// The heap that a user takes without its rules. The configuration has a second copy of its text, and
     /// CONFIG REWRITE a quoted one.
-    static long ownBytes(String name) {
-        return OBJECT_BYTES + 2 * (name.length() + ConfigWords.escapeOverheadMax(name));
+    static long heapBytesWithoutRules(String name) {
+        return OBJECT_OVERHEAD_BYTES + 2 * (name.length() + ConfigWords.escapeOverheadMax(name));
     }
 
     /// An estimate of the heap that the user takes.
-    long bytes() {
-        return bytes;
+    long heapBytes() {
+        return heapBytes;
     }
 
     @Override
@@ -102,14 +103,14 @@ public final class AclUser implements Authorization.UserWithRules {
         var transaction = context == Context.MULTI ? call.session().transaction() : null;
         int database = transaction == null ? call.session().db() : transaction.database();
         var matcher = PatternMatcher.begin(call);
-        var denial = denial(call.command(), call, database, call.keyPositions(), matcher);
+        var denial = findDenial(call.command(), call, database, call.keyPositions(), matcher);
         if (denial == null) {
             return null;
         }
-        if (matcher.isExhausted()) {
+        if (matcher.isWorkLimitExceeded()) {
             return CommandException.error("Too many keys or channels to compare with the ACL patterns of this user");
         }
-        log.denied(
+        log.logDenial(
                 denial,
                 context == Context.EXEC ? Context.MULTI : context,
                 name,
@@ -121,14 +122,14 @@ public final class AclUser implements Authorization.UserWithRules {
     ///
     /// @param positions scratch space
     @Nullable
-    Denial denial(Command command, Arguments call, int database, KeyPositions positions, PatternMatcher matcher) {
+    Denial findDenial(Command command, Arguments call, int database, KeyPositions positions, PatternMatcher matcher) {
         var now = account;
-        var denial = now.permissions().denial(command, call, database, positions, matcher);
+        var denial = now.permissions().findDenial(command, call, database, positions, matcher);
         for (var selector : now.selectors()) {
             if (denial == null) {
                 return null;
             }
-            var other = selector.denial(command, call, database, positions, matcher);
+            var other = selector.findDenial(command, call, database, positions, matcher);
             denial = other == null || other.takesPrecedenceOver(denial) ? other : denial;
         }
         return denial;
@@ -138,15 +139,15 @@ public final class AclUser implements Authorization.UserWithRules {
     public boolean maySubscribe(Slice name, boolean isPattern) {
         var now = account;
         var matcher = PatternMatcher.begin();
-        return now.permissions().channels().allow(name, isPattern, matcher)
+        return now.permissions().channels().allowsChannel(name, isPattern, matcher)
                 || now.selectors().stream()
-                        .anyMatch(selector -> selector.channels().allow(name, isPattern, matcher));
+                        .anyMatch(selector -> selector.channels().allowsChannel(name, isPattern, matcher));
     }
 
     @Override
     public boolean mayRun(Call call) {
         return isUnrestricted
-                || denial(call.command(), call, call.session().db(), call.keyPositions(), PatternMatcher.begin())
+                || findDenial(call.command(), call, call.session().db(), call.keyPositions(), PatternMatcher.begin())
                         == null;
     }
 
@@ -159,27 +160,28 @@ public final class AclUser implements Authorization.UserWithRules {
     }
 
     private static boolean mayReadEveryKey(Permissions permissions, Call call, PatternMatcher matcher) {
-        return permissions.keys().allowReadingAll()
-                && permissions.denial(call.command(), call, call.session().db(), call.keyPositions(), matcher) == null;
+        return permissions.keys().allowsReadingAll()
+                && permissions.findDenial(call.command(), call, call.session().db(), call.keyPositions(), matcher)
+                        == null;
     }
 
     /// The user's name and rules, as one line.
-    String line() {
+    String nameAndRules() {
         return name + " " + account;
     }
 
-    /// The words of [#line()], decoded as [LosslessUtf8].
-    synchronized List<String> words() {
-        if (words == null) {
-            var text = LosslessUtf8.decode(line().getBytes(StandardCharsets.ISO_8859_1));
-            words = List.of(text.split(" "));
+    /// The words of [#nameAndRules()], decoded as [LosslessUtf8].
+    synchronized List<String> configWords() {
+        if (configWords == null) {
+            var text = LosslessUtf8.decode(nameAndRules().getBytes(StandardCharsets.ISO_8859_1));
+            configWords = List.of(text.split(" "));
         }
-        return words;
+        return configWords;
     }
 
     /// The user in the format of ACL LIST, which is also the format of a line in the ACL file.
     @Override
     public String toString() {
-        return "user " + line();
+        return "user " + nameAndRules();
     }
 }

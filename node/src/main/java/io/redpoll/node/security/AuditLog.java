@@ -32,25 +32,27 @@ public final class AuditLog implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(AuditLog.class.getName());
 
     /// The heap size of a queued line, without its text.
-    private static final int LINE_BYTES = 64;
+    private static final int LINE_OVERHEAD_BYTES = 64;
 
     /// Refusals need no rights, so they must not fill the disk. This is enough for about 800 usual lines.
     static final int REFUSAL_CHARACTERS_PER_MINUTE_MAX = 128 << 10;
 
     /// Marks the end of the queue, for the writing thread.
-    private static final String END = "";
+    private static final String END_OF_QUEUE = "";
 
     private final Clock clock;
-    private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
-    private final HeapAccount heap = HeapBudget.LOGS.openAccount(RecentEntries.BYTES_MAX);
+    private final BlockingQueue<String> queuedLines = new LinkedBlockingQueue<>();
+    private final HeapAccount heapAccount = HeapBudget.LOGS.openAccount(RecentEntries.BYTES_MAX);
     private final AtomicLong droppedLines = new AtomicLong();
-    private final @Nullable Thread thread;
+    private final @Nullable Thread writerThread;
 
     // Separate, so that a client without a login cannot hide what users were refused.
-    private final LogThrottle refusedLogins = new LogThrottle(MonotonicClock.SYSTEM, REFUSAL_CHARACTERS_PER_MINUTE_MAX);
-    private final LogThrottle refusals = new LogThrottle(MonotonicClock.SYSTEM, REFUSAL_CHARACTERS_PER_MINUTE_MAX);
+    private final LogThrottle refusedLoginThrottle =
+            new LogThrottle(MonotonicClock.SYSTEM, REFUSAL_CHARACTERS_PER_MINUTE_MAX);
+    private final LogThrottle refusalThrottle =
+            new LogThrottle(MonotonicClock.SYSTEM, REFUSAL_CHARACTERS_PER_MINUTE_MAX);
 
-    private final LogThrottle writeErrors = new LogThrottle(MonotonicClock.SYSTEM);
+    private final LogThrottle writeErrorThrottle = new LogThrottle(MonotonicClock.SYSTEM);
 
     /// Whether the file ends within a line. Used by the writing thread.
     private boolean endsInPartialLine;
@@ -58,7 +60,7 @@ public final class AuditLog implements AutoCloseable {
     /// An audit log that writes nothing.
     public AuditLog() {
         clock = Clock.SYSTEM;
-        thread = null;
+        writerThread = null;
     }
 
     /// @param path file to append to; created if it does not exist
@@ -66,87 +68,87 @@ public final class AuditLog implements AutoCloseable {
     public AuditLog(Path path, Clock clock) throws IOException {
         this.clock = clock;
         var file = PrivateFiles.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-        thread = Thread.ofPlatform().name("audit-log").daemon().start(() -> write(file));
+        writerThread = Thread.ofPlatform().name("audit-log").daemon().start(() -> write(file));
     }
 
-    public boolean isOn() {
-        return thread != null;
+    public boolean isEnabled() {
+        return writerThread != null;
     }
 
     /// Logs an attempt to log in.
-    void login(Session client, String user, boolean isAdmitted) {
-        if (isOn()) {
-            var entry = entry(isAdmitted ? "login" : "login-refused", client);
-            entry.addProperty("user", text(user));
+    void logLogin(Session client, String user, boolean isAdmitted) {
+        if (isEnabled()) {
+            var entry = newEntry(isAdmitted ? "login" : "login-refused", client);
+            entry.addProperty("user", decodeAsUtf8(user));
             if (isAdmitted) {
-                add(entry.toString());
+                enqueue(entry.toString());
             } else {
-                addIfAllowed(entry.toString(), refusedLogins);
+                enqueueThrottled(entry.toString(), refusedLoginThrottle);
             }
         }
     }
 
     /// Logs that a user was refused a command, key, channel or database.
-    void refused(Session client, Denial denial) {
-        if (isOn()) {
-            var entry = entry("refusal", client);
-            entry.addProperty("reason", denial.reason().word());
-            entry.addProperty("object", text(denial.object()));
-            addIfAllowed(entry.toString(), refusals);
+    void logDenial(Session client, Denial denial) {
+        if (isEnabled()) {
+            var entry = newEntry("refusal", client);
+            entry.addProperty("reason", denial.reason().logName());
+            entry.addProperty("object", decodeAsUtf8(denial.object()));
+            enqueueThrottled(entry.toString(), refusalThrottle);
         }
     }
 
     /// Logs an administrative command that has run.
     ///
     /// @param words the name and the arguments, without secrets
-    public void ran(Session client, List<byte[]> words) {
-        if (isOn()) {
-            var entry = entry("command", client);
+    public void logCommand(Session client, List<byte[]> words) {
+        if (isEnabled()) {
+            var entry = newEntry("command", client);
             var command = new JsonArray();
             words.forEach(word -> command.add(new String(word, StandardCharsets.UTF_8)));
             entry.add("command", command);
-            add(entry.toString());
+            enqueue(entry.toString());
         }
     }
 
-    private JsonObject entry(String event, Session client) {
+    private JsonObject newEntry(String event, Session client) {
         var entry = new JsonObject();
         entry.addProperty("time", Instant.ofEpochMilli(clock.nowMs()).toString());
         entry.addProperty("event", event);
-        entry.addProperty("user", text(client.user().name()));
+        entry.addProperty("user", decodeAsUtf8(client.user().name()));
         entry.addProperty("client", client.connection().remoteAddress());
         entry.addProperty("client-id", client.id());
         return entry;
     }
 
-    private static String text(String latin) {
+    private static String decodeAsUtf8(String latin) {
         return new String(latin.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     }
 
-    private void addIfAllowed(String line, LogThrottle throttle) {
+    private void enqueueThrottled(String line, LogThrottle throttle) {
         if (throttle.tryAcquire(line.length())) {
-            add(line);
+            enqueue(line);
         } else {
             droppedLines.incrementAndGet();
         }
     }
 
-    private void add(String line) {
-        if (heap.tryCharge(bytesOf(line))) {
-            lines.add(line);
+    private void enqueue(String line) {
+        if (heapAccount.tryCharge(heapBytesOf(line))) {
+            queuedLines.add(line);
         } else {
             droppedLines.incrementAndGet();
         }
     }
 
-    private static long bytesOf(String line) {
-        return LINE_BYTES + 2L * line.length();
+    private static long heapBytesOf(String line) {
+        return LINE_OVERHEAD_BYTES + 2L * line.length();
     }
 
     private void write(FileChannel file) {
         try (file) {
-            for (var line = lines.take(); !line.equals(END); line = lines.take()) {
-                heap.release(bytesOf(line));
+            for (var line = queuedLines.take(); !line.equals(END_OF_QUEUE); line = queuedLines.take()) {
+                heapAccount.release(heapBytesOf(line));
                 writeLostCount(file);
                 if (!tryWrite(file, line)) {
                     droppedLines.incrementAndGet();
@@ -174,7 +176,7 @@ public final class AuditLog implements AutoCloseable {
                 file.write(bytes);
             }
         } catch (IOException e) {
-            if (writeErrors.tryAcquire()) {
+            if (writeErrorThrottle.tryAcquire()) {
                 LOG.log(Level.SEVERE, "Cannot write the audit log, so lines are lost: {0}", e.getMessage());
             }
         }
@@ -187,14 +189,14 @@ public final class AuditLog implements AutoCloseable {
     /// Returns when all lines are written.
     @Override
     public void close() {
-        if (thread == null) {
+        if (writerThread == null) {
             return;
         }
         try {
-            lines.add(END);
-            thread.join();
-            lines.clear(); // clients may have added more after the end
-            heap.release(heap.usedBytes());
+            queuedLines.add(END_OF_QUEUE);
+            writerThread.join();
+            queuedLines.clear(); // clients may have added more after the end
+            heapAccount.release(heapAccount.usedBytes());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -10,18 +10,18 @@ final class ChannelRules {
     static final ChannelRules NONE = new ChannelRules(false, List.of());
     static final ChannelRules EVERYTHING = new ChannelRules(true, List.of());
 
-    private static final String AFTER_ALL =
+    private static final String PATTERN_AFTER_ALL_ERROR =
             "Adding a pattern after the * pattern (or the 'allchannels' flag) is not valid"
                     + " and does not have any effect. Try 'resetchannels' to start with an empty list of channels";
 
     private final boolean allowsAll;
-    private final long bytes;
+    private final long heapBytes;
     private final List<GlobPattern> patterns;
 
     private ChannelRules(boolean allowsAll, List<GlobPattern> patterns) {
         this.allowsAll = allowsAll;
         this.patterns = patterns;
-        this.bytes = patterns.stream().mapToLong(GlobPattern::heapBytes).sum();
+        this.heapBytes = patterns.stream().mapToLong(GlobPattern::heapBytes).sum();
     }
 
     boolean allowsAll() {
@@ -30,12 +30,12 @@ final class ChannelRules {
 
     /// @param isPattern whether the name is a pattern to subscribe to: it must be literally allowed, because it is
     ///     unknown which channels it will match
-    boolean allow(Slice name, boolean isPattern, PatternMatcher matcher) {
+    boolean allowsChannel(Slice name, boolean isPattern, PatternMatcher matcher) {
         if (allowsAll) {
             return true;
         }
         for (var pattern : patterns) {
-            if (isPattern ? matcher.isSame(pattern, name) : matcher.matches(pattern, name)) {
+            if (isPattern ? matcher.equalsLiterally(pattern, name) : matcher.matches(pattern, name)) {
                 return true;
             }
         }
@@ -43,26 +43,26 @@ final class ChannelRules {
     }
 
     /// Returns these rules with one more pattern.
-    ChannelRules with(String pattern) throws RuleException {
+    ChannelRules withPattern(String pattern) throws RuleException {
         if (pattern.equals("*")) {
             return EVERYTHING;
         }
         if (allowsAll) {
-            throw new RuleException(AFTER_ALL);
+            throw new RuleException(PATTERN_AFTER_ALL_ERROR);
         }
-        Permissions.requireName(pattern);
+        Permissions.requireValidName(pattern);
         if (patterns.stream().anyMatch(known -> known.text.equals(pattern))) {
             return this;
         }
-        Permissions.requireRoom(patterns.size());
+        Permissions.requireBelowRuleLimit(patterns.size());
         var next = new ArrayList<>(patterns);
         next.add(new GlobPattern(pattern));
         return new ChannelRules(false, List.copyOf(next));
     }
 
     /// An estimate of the heap that the rules take.
-    long bytes() {
-        return bytes;
+    long heapBytes() {
+        return heapBytes;
     }
 
     /// The format of ACL GETUSER; empty if there are no channels.

@@ -19,40 +19,42 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Each rule is applied to the whole command table at once, so that a check is one lookup by the command's id.
 final class CommandRules {
-    private static final String ALL = "@all";
+    private static final String ALL_CATEGORY = "@all";
 
     /// The heap size of a string in a collection, without its text.
-    private static final long STRING_BYTES = 56;
+    private static final long STRING_OVERHEAD_BYTES = 56;
 
-    static final CommandRules NONE = new CommandRules(false, new BitSet(), Map.of(), List.of(new Rule("-" + ALL)));
-    static final CommandRules EVERYTHING = new CommandRules(true, new BitSet(), Map.of(), List.of(new Rule("+" + ALL)));
+    static final CommandRules NONE =
+            new CommandRules(false, new BitSet(), Map.of(), List.of(new Rule("-" + ALL_CATEGORY)));
+    static final CommandRules EVERYTHING =
+            new CommandRules(true, new BitSet(), Map.of(), List.of(new Rule("+" + ALL_CATEGORY)));
 
-    /// @param bytes its heap size, kept so that later rules need not scan a long text again
-    private record Rule(String text, long bytes) {
+    /// @param heapBytes its heap size, kept so that later rules need not scan a long text again
+    private record Rule(String text, long heapBytes) {
         Rule(String text) {
-            this(text, bytesOf(text));
+            this(text, heapBytesOf(text));
         }
     }
 
     private final boolean allowsAll;
-    private final long bytes;
+    private final long heapBytes;
 
     /// The ids of the allowed commands; not used if all are allowed.
-    private final BitSet allowed;
+    private final BitSet allowedIds;
 
     /// The first arguments for which a command is allowed, by the command's id.
-    private final Map<Integer, List<String>> firstArguments;
+    private final Map<Integer, List<String>> allowedFirstArguments;
 
     /// A short list of rules that produces these permissions. The first rule is `+@all` or `-@all`.
     private final List<Rule> rules;
 
     private CommandRules(
-            boolean allowsAll, BitSet allowed, Map<Integer, List<String>> firstArguments, List<Rule> rules) {
+            boolean allowsAll, BitSet allowedIds, Map<Integer, List<String>> allowedFirstArguments, List<Rule> rules) {
         this.allowsAll = allowsAll;
-        this.allowed = allowed;
-        this.firstArguments = firstArguments;
+        this.allowedIds = allowedIds;
+        this.allowedFirstArguments = allowedFirstArguments;
         this.rules = rules;
-        this.bytes = rules.stream().mapToLong(Rule::bytes).sum();
+        this.heapBytes = rules.stream().mapToLong(Rule::heapBytes).sum();
     }
 
     boolean allowsAll() {
@@ -60,38 +62,38 @@ final class CommandRules {
     }
 
     /// Whether the command may run. The commands that a client needs to log in are always allowed.
-    boolean allow(Command command, Arguments call) {
-        if (allowAlways(command)) {
+    boolean allowsCall(Command command, Arguments call) {
+        if (allowsWithAnyArguments(command)) {
             return true;
         }
-        var words = firstArguments.get(command.id());
+        var words = allowedFirstArguments.get(command.id());
         return words != null
                 && call.count() > 1
                 && words.stream().anyMatch(word -> call.at(1).is(word));
     }
 
     /// Whether a command is allowed with any arguments.
-    boolean allowAlways(Command command) {
-        return allowsAll || command.has(Flag.NO_AUTH) || allowed.get(command.id());
+    boolean allowsWithAnyArguments(Command command) {
+        return allowsAll || command.has(Flag.NO_AUTH) || allowedIds.get(command.id());
     }
 
     /// Returns these rules with one more rule applied.
     ///
     /// @param rule a plus or a minus, then the name of a command, of a subcommand or of a category
-    CommandRules with(String rule, CommandTable table) throws RuleException {
+    CommandRules withRule(String rule, CommandTable table) throws RuleException {
         boolean allows = rule.charAt(0) == '+';
         var name = Ascii.toLowerCase(rule.substring(1));
-        if (name.equals(ALL)) {
+        if (name.equals(ALL_CATEGORY)) {
             return allows ? EVERYTHING : NONE;
         }
         var next = new BitSet();
         if (allowsAll) {
             next.set(0, table.allCommands().size());
         } else {
-            next.or(allowed);
+            next.or(allowedIds);
         }
-        var words = new HashMap<>(firstArguments);
-        var category = category(name);
+        var words = new HashMap<>(allowedFirstArguments);
+        var category = findCategory(name);
         var command = table.find(name);
         if (category != null) {
             table.allCommands().stream()
@@ -101,13 +103,13 @@ final class CommandRules {
             setAllowed(command, allows, next, words);
             command.subcommands().forEach(subcommand -> setAllowed(subcommand, allows, next, words));
         } else if (AbsentCommands.contains(name, table)) {
-            Permissions.requireRoom(rules.size()); // the rule has no effect here, but is listed
+            Permissions.requireBelowRuleLimit(rules.size()); // the rule has no effect here, but is listed
         } else {
             allowFirstArgument(name, allows, table, words);
             // Rules that a later one has revoked count, too, because they are saved and loaded again.
             var added = "+" + name;
             var others = rules.stream().filter(known -> known.text.contains("|") && !known.text.equals(added));
-            Permissions.requireRoom((int) others.count());
+            Permissions.requireBelowRuleLimit((int) others.count());
         }
         var list = rulesWith((allows ? "+" : "-") + name);
         // The first rule is about all commands.
@@ -120,7 +122,7 @@ final class CommandRules {
         words.remove(command.id());
     }
 
-    private static @Nullable Category category(String name) {
+    private static @Nullable Category findCategory(String name) {
         for (var category : Category.values()) {
             if (name.equals("@" + category.protocolName())) {
                 return category;
@@ -145,10 +147,10 @@ final class CommandRules {
             throw new RuleException(RuleException.UNKNOWN_COMMAND);
         }
         if (bar == name.length() - 1) {
-            throw RuleException.syntax();
+            throw RuleException.syntaxError();
         }
         var argument = name.substring(bar + 1);
-        Permissions.requireName(argument);
+        Permissions.requireValidName(argument);
         var all = new ArrayList<>(words.getOrDefault(command.id(), List.of()));
         if (!all.contains(argument)) {
             all.add(argument);
@@ -173,13 +175,13 @@ final class CommandRules {
     }
 
     /// An estimate of the heap that the rules take.
-    long bytes() {
-        return bytes;
+    long heapBytes() {
+        return heapBytes;
     }
 
-    /// A rule for a first argument is also in [#firstArguments].
-    private static long bytesOf(String rule) {
-        long bytes = STRING_BYTES + rule.length();
+    /// A rule for a first argument is also in [#allowedFirstArguments].
+    private static long heapBytesOf(String rule) {
+        long bytes = STRING_OVERHEAD_BYTES + rule.length();
         return rule.contains("|") ? 3 * bytes + 2 * ConfigWords.escapeOverheadMax(rule) : bytes;
     }
 

@@ -21,78 +21,79 @@ import java.util.logging.Logger;
 /// start. A node without that file is new, and has no edits. Safe for any thread.
 public final class ConfiguredUsers {
     private static final Logger LOG = Logger.getLogger(ConfiguredUsers.class.getName());
-    private static final String FILE = "users.loaded";
+    private static final String FILE_NAME = "users.loaded";
 
     private final Path file;
 
     /// The users at the start, by name.
-    private final Map<String, String> atStart;
+    private final Map<String, String> linesAtStart;
 
-    private Map<String, String> configured;
+    private Map<String, String> configuredLines;
 
     /// The names of the users that were added, changed or removed, as long as the cluster does not have these edits.
-    private volatile Set<String> edited = Set.of();
+    private volatile Set<String> editedNames = Set.of();
 
     /// @param directory belongs to this node alone
     /// @param users as the configuration describes them
     /// @param describesDefault whether `aclfile` or a line of the configuration describes the default user
     public ConfiguredUsers(Path directory, Users users, boolean describesDefault) throws IOException {
-        file = directory.resolve(FILE);
-        atStart = byName(users.all().stream().map(AclUser::line).toList());
-        configured = new TreeMap<>(atStart);
+        file = directory.resolve(FILE_NAME);
+        linesAtStart =
+                indexByName(users.all().stream().map(AclUser::nameAndRules).toList());
+        configuredLines = new TreeMap<>(linesAtStart);
         if (!describesDefault) {
-            configured.remove(Users.DEFAULT);
+            configuredLines.remove(Users.DEFAULT_NAME);
         }
         if (!Files.exists(file)) {
             write();
             return;
         }
-        var loaded = byName(Files.readAllLines(file, StandardCharsets.ISO_8859_1));
+        var loaded = indexByName(Files.readAllLines(file, StandardCharsets.ISO_8859_1));
         var names = new TreeSet<>(loaded.keySet());
-        names.addAll(configured.keySet());
-        names.removeIf(name -> Objects.equals(loaded.get(name), configured.get(name)));
-        edited = names;
+        names.addAll(configuredLines.keySet());
+        names.removeIf(name -> Objects.equals(loaded.get(name), configuredLines.get(name)));
+        editedNames = names;
         if (!names.isEmpty()) {
             LOG.log(Level.INFO, "These users were edited in the configuration, and take effect now: {0}", names);
         }
     }
 
-    private static Map<String, String> byName(List<String> lines) {
+    private static Map<String, String> indexByName(List<String> lines) {
         var users = new TreeMap<String, String>();
         lines.forEach(line -> users.put(line.split(" ", 2)[0], line));
         return users;
     }
 
-    Set<String> edited() {
-        return edited;
+    Set<String> editedNames() {
+        return editedNames;
     }
 
     /// Applies the edits to the lines of the cluster's users.
     List<String> withEdits(List<String> lines) {
-        var users = byName(lines);
-        edited.forEach(name -> users.compute(name, (same, line) -> atStart.get(name)));
+        var users = indexByName(lines);
+        editedNames.forEach(name -> users.compute(name, (same, line) -> linesAtStart.get(name)));
         return List.copyOf(users.values());
     }
 
     /// Called when the cluster has the edits. Returns false if there were none.
-    synchronized boolean endEdits() {
-        if (edited.isEmpty()) {
+    synchronized boolean clearEdits() {
+        if (editedNames.isEmpty()) {
             return false;
         }
-        edited = Set.of();
-        save();
+        editedNames = Set.of();
+        saveOrWarn();
         return true;
     }
 
     /// Called when the configuration was loaded or written.
-    synchronized void replace(List<String> lines) {
-        configured = byName(lines);
-        if (edited.isEmpty()) {
-            save();
+    synchronized void replaceConfiguredLines(List<String> lines) {
+        configuredLines = indexByName(lines);
+        if (editedNames.isEmpty()) {
+            saveOrWarn();
         }
     }
 
-    private void save() {
+    private void saveOrWarn() {
         try {
             write();
         } catch (IOException e) {
@@ -104,6 +105,6 @@ public final class ConfiguredUsers {
     }
 
     private void write() throws IOException {
-        DurableFile.write(file, String.join("\n", configured.values()).getBytes(StandardCharsets.ISO_8859_1));
+        DurableFile.write(file, String.join("\n", configuredLines.values()).getBytes(StandardCharsets.ISO_8859_1));
     }
 }

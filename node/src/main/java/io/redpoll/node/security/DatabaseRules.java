@@ -15,7 +15,7 @@ final class DatabaseRules {
     static final DatabaseRules EVERYTHING = new DatabaseRules(null);
 
     /// The heap size of a boxed number in a set.
-    private static final long NUMBER_BYTES = 64;
+    private static final long HEAP_BYTES_PER_DATABASE = 64;
 
     /// The allowed databases; null if all are allowed.
     private final @Nullable Set<Integer> databases;
@@ -28,36 +28,36 @@ final class DatabaseRules {
         return databases == null;
     }
 
-    private boolean allow(long database) {
+    private boolean allowsDatabase(long database) {
         return databases == null || (database == (int) database && databases.contains((int) database));
     }
 
     /// Whether a command may run. The user needs access to the databases that the arguments name and, if the command
     /// works on data, to the selected database.
-    boolean allow(Command command, Arguments call, int selected) {
+    boolean allowsCall(Command command, Arguments call, int selectedDatabase) {
         if (databases == null) {
             return true;
         }
         boolean usesSelected =
                 command.isRead || command.isWrite || command.hasKeys() || command.group() == Group.SCRIPTING;
         return switch (command.name) {
-            case "select" -> allow(call.at(1));
+            case "select" -> allowsDatabase(call.at(1));
             case "flushall" -> false;
-            case "swapdb" -> allow(call.at(1)) && allow(call.at(2));
-            case "move" -> allow(selected) && allow(call.at(2));
-            case "copy" -> allow(selected) && allowTargetOfCopy(call);
-            default -> !usesSelected || allow(selected);
+            case "swapdb" -> allowsDatabase(call.at(1)) && allowsDatabase(call.at(2));
+            case "move" -> allowsDatabase(selectedDatabase) && allowsDatabase(call.at(2));
+            case "copy" -> allowsDatabase(selectedDatabase) && allowsCopyTarget(call);
+            default -> !usesSelected || allowsDatabase(selectedDatabase);
         };
     }
 
     /// An argument that is not a number is allowed here, because the command itself refuses it.
-    private boolean allow(Slice database) {
-        return !database.isLong() || allow(database.toLong());
+    private boolean allowsDatabase(Slice database) {
+        return !database.isLong() || allowsDatabase(database.toLong());
     }
 
-    private boolean allowTargetOfCopy(Arguments call) {
+    private boolean allowsCopyTarget(Arguments call) {
         for (int i = 3; i + 1 < call.count(); i++) {
-            if (call.at(i).is("DB") && !allow(call.at(i + 1))) {
+            if (call.at(i).is("DB") && !allowsDatabase(call.at(i + 1))) {
                 return false;
             }
         }
@@ -71,7 +71,7 @@ final class DatabaseRules {
         var databases = new LinkedHashSet<Integer>();
         for (var number : numbers.split(",", -1)) {
             if (!number.matches("\\d{1,9}")) {
-                throw RuleException.syntax();
+                throw RuleException.syntaxError();
             }
             databases.add(Integer.parseInt(number));
         }
@@ -79,8 +79,8 @@ final class DatabaseRules {
     }
 
     /// An estimate of the heap that the rules take.
-    long bytes() {
-        return databases == null ? 0 : NUMBER_BYTES * databases.size();
+    long heapBytes() {
+        return databases == null ? 0 : HEAP_BYTES_PER_DATABASE * databases.size();
     }
 
     /// The format of ACL GETUSER.

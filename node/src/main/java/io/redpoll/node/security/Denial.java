@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
 /// Why a user may not run a command.
 ///
 /// @param object the command, key or channel, with one character for each byte
-/// @param position index among the arguments; 0 for the command
-public record Denial(Reason reason, String object, int position) {
+/// @param argumentIndex index among the arguments; 0 for the command
+public record Denial(Reason reason, String object, int argumentIndex) {
     /// The reasons, ordered by importance: if several selectors refuse a command, ACL LOG shows the last one of this
     /// list.
     public enum Reason {
@@ -21,27 +21,27 @@ public record Denial(Reason reason, String object, int position) {
         CHANNEL;
 
         /// The name in ACL LOG.
-        String word() {
+        String logName() {
             return Ascii.toLowerCase(name());
         }
     }
 
-    private static final String CHANGED =
+    private static final String RULES_CHANGED_PREFIX =
             "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command"
                     + " is no longer allowed for the following reason: ";
 
     /// How many bytes of a long name are kept.
     private static final int OBJECT_BYTES_MAX = 1024;
 
-    static Denial of(Reason reason, Slice name, int position) {
+    static Denial of(Reason reason, Slice name, int argumentIndex) {
         var begin = new Slice().point(name.address(), Math.min(name.length(), OBJECT_BYTES_MAX));
-        return new Denial(reason, new String(begin.toBytes(), StandardCharsets.ISO_8859_1), position);
+        return new Denial(reason, new String(begin.toBytes(), StandardCharsets.ISO_8859_1), argumentIndex);
     }
 
     /// Whether this refusal, from another selector, is more important than the given one.
     boolean takesPrecedenceOver(Denial other) {
         int order = reason.compareTo(other.reason);
-        return order > 0 || (order == 0 && position > other.position);
+        return order > 0 || (order == 0 && argumentIndex > other.argumentIndex);
     }
 
     /// The error for the client.
@@ -50,18 +50,18 @@ public record Denial(Reason reason, String object, int position) {
     CommandException error(String user, Authorization.Context context) {
         return CommandException.ofLatin1(
                 switch (context) {
-                    case LUA -> "ERR ACL failure in script: " + text(user);
-                    case EXEC -> CHANGED + textForChangedRules();
-                    default -> "NOPERM " + text(user);
+                    case LUA -> "ERR ACL failure in script: " + errorText(user);
+                    case EXEC -> RULES_CHANGED_PREFIX + textForChangedRules();
+                    default -> "NOPERM " + errorText(user);
                 });
     }
 
-    private String text(String user) {
+    private String errorText(String user) {
         return switch (reason) {
             case KEY -> "No permissions to access a key";
             case CHANNEL -> "No permissions to access a channel";
             case DATABASE -> "No permissions to access database";
-            default -> explanation(user);
+            default -> dryRunExplanation(user);
         };
     }
 
@@ -75,7 +75,7 @@ public record Denial(Reason reason, String object, int position) {
     }
 
     /// The reply of ACL DRYRUN.
-    String explanation(String user) {
+    String dryRunExplanation(String user) {
         return "User " + user + " has no permissions to "
                 + switch (reason) {
                     case KEY -> "access the '" + object + "' key";

@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 /// A pattern for names of keys or channels. Immutable. [PatternMatcher] compares it with names.
 final class GlobPattern {
     /// An upper estimate of the heap size of a pattern and its rule, without the text.
-    private static final int OBJECT_BYTES = 320;
+    private static final int OBJECT_OVERHEAD_BYTES = 320;
 
     /// The pattern, with one character for each byte.
     final String text;
@@ -19,7 +19,7 @@ final class GlobPattern {
     GlobPattern(String text) {
         this.text = text;
         this.bytes = text.getBytes(StandardCharsets.ISO_8859_1);
-        this.heapBytes = OBJECT_BYTES + 3L * text.length() + 2 * ConfigWords.escapeOverheadMax(text);
+        this.heapBytes = OBJECT_OVERHEAD_BYTES + 3L * text.length() + 2 * ConfigWords.escapeOverheadMax(text);
     }
 
     long heapBytes() {

@@ -12,24 +12,26 @@ final class KeyRules {
     static final KeyRules NONE = new KeyRules(false, List.of());
     static final KeyRules EVERYTHING = new KeyRules(true, List.of());
 
-    private static final String AFTER_ALL = "Adding a pattern after the * pattern (or the 'allkeys' flag) is not valid"
-            + " and does not have any effect. Try 'resetkeys' to start with an empty list of patterns";
+    private static final String PATTERN_AFTER_ALL_ERROR =
+            "Adding a pattern after the * pattern (or the 'allkeys' flag) is not valid"
+                    + " and does not have any effect. Try 'resetkeys' to start with an empty list of patterns";
 
-    private record Rule(GlobPattern pattern, boolean reads, boolean writes) {
+    private record Rule(GlobPattern pattern, boolean allowsRead, boolean allowsWrite) {
         @Override
         public String toString() {
-            return (reads && writes ? "~" : reads ? "%R~" : "%W~") + pattern.text;
+            return (allowsRead && allowsWrite ? "~" : allowsRead ? "%R~" : "%W~") + pattern.text;
         }
     }
 
     private final boolean allowsAll;
-    private final long bytes;
+    private final long heapBytes;
     private final List<Rule> rules;
 
     private KeyRules(boolean allowsAll, List<Rule> rules) {
         this.allowsAll = allowsAll;
         this.rules = rules;
-        this.bytes = rules.stream().mapToLong(rule -> rule.pattern.heapBytes()).sum();
+        this.heapBytes =
+                rules.stream().mapToLong(rule -> rule.pattern.heapBytes()).sum();
     }
 
     boolean allowsAll() {
@@ -37,20 +39,20 @@ final class KeyRules {
     }
 
     /// Whether every key may be read.
-    boolean allowReadingAll() {
-        return allowsAll || rules.stream().anyMatch(rule -> rule.reads && rule.pattern.text.equals("*"));
+    boolean allowsReadingAll() {
+        return allowsAll || rules.stream().anyMatch(rule -> rule.allowsRead && rule.pattern.text.equals("*"));
     }
 
     /// Whether a command may access the key in this way. Any permission for the key is enough to check whether it
     /// exists.
-    boolean allow(Slice key, KeyAccess access, PatternMatcher matcher) {
+    boolean allowsKey(Slice key, KeyAccess access, PatternMatcher matcher) {
         if (allowsAll || access == KeyAccess.NAMES) {
             return true;
         }
         boolean reads = access.readsData();
         boolean writes = access.changesData();
         for (var rule : rules) {
-            if (matcher.matches(rule.pattern, key) && (rule.reads || !reads) && (rule.writes || !writes)) {
+            if (matcher.matches(rule.pattern, key) && (rule.allowsRead || !reads) && (rule.allowsWrite || !writes)) {
                 return true;
             }
         }
@@ -58,11 +60,11 @@ final class KeyRules {
     }
 
     /// Returns these rules with one more rule: `~pattern`, `%R~pattern`, `%W~pattern` or `%RW~pattern`.
-    KeyRules with(String rule) throws RuleException {
+    KeyRules withRule(String rule) throws RuleException {
         int tilde = rule.indexOf('~');
         var kinds = rule.startsWith("%") && tilde > 0 ? Ascii.toUpperCase(rule.substring(1, tilde)) : "";
         if (tilde < 0 || (tilde > 0 && !kinds.matches("R|W|RW|WR"))) {
-            throw RuleException.syntax();
+            throw RuleException.syntaxError();
         }
         boolean reads = tilde == 0 || kinds.contains("R");
         boolean writes = tilde == 0 || kinds.contains("W");
@@ -71,28 +73,29 @@ final class KeyRules {
             return EVERYTHING;
         }
         if (allowsAll) {
-            throw new RuleException(AFTER_ALL);
+            throw new RuleException(PATTERN_AFTER_ALL_ERROR);
         }
-        Permissions.requireName(pattern);
+        Permissions.requireValidName(pattern);
         var next = new ArrayList<Rule>();
         boolean isKnown = false;
         for (var known : rules) {
             boolean isSame = known.pattern.text.equals(pattern);
             isKnown |= isSame;
-            next.add(isSame ? new Rule(known.pattern, known.reads || reads, known.writes || writes) : known);
+            next.add(isSame ? new Rule(known.pattern, known.allowsRead || reads, known.allowsWrite || writes) : known);
         }
         if (!isKnown) {
-            Permissions.requireRoom(next.size());
+            Permissions.requireBelowRuleLimit(next.size());
             next.add(new Rule(new GlobPattern(pattern), reads, writes));
         }
         // `%R~*` and `%W~*` together are saved as `~*`, after which no other pattern can be loaded.
-        boolean isAll = next.stream().anyMatch(each -> each.reads && each.writes && each.pattern.text.equals("*"));
+        boolean isAll =
+                next.stream().anyMatch(each -> each.allowsRead && each.allowsWrite && each.pattern.text.equals("*"));
         return isAll ? EVERYTHING : new KeyRules(false, List.copyOf(next));
     }
 
     /// An estimate of the heap that the rules take.
-    long bytes() {
-        return bytes;
+    long heapBytes() {
+        return heapBytes;
     }
 
     /// The format of ACL LIST; empty if there are no keys.

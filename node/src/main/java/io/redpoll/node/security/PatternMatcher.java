@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 /// garbage collector, so ACL SETUSER could pile them up.
 final class PatternMatcher {
     /// Work is counted in compared bytes, of about 2 ns each. This is the work for a pattern besides its bytes.
-    private static final int PATTERN_WORK = 10;
+    private static final int BASE_WORK_PER_PATTERN = 10;
 
     /// Above this work, a command leaves its event loop if it can.
-    private static final long SLOW_WORK = 1 << 19;
+    private static final long OFFLOAD_WORK_THRESHOLD = 1 << 19;
 
     /// Above this work, nothing matches any more.
     private static final long WORK_MAX = 1 << 26;
@@ -27,21 +27,21 @@ final class PatternMatcher {
     /// The same for a command that has left its event loop.
     private static final long OFFLOADED_WORK_MAX = 1L << 31;
 
-    private static final ThreadLocal<PatternMatcher> OF_THREAD = ThreadLocal.withInitial(PatternMatcher::new);
+    private static final ThreadLocal<PatternMatcher> THREAD_MATCHER = ThreadLocal.withInitial(PatternMatcher::new);
 
-    private final Slice view = new Slice();
-    private MemorySegment memory = Arena.ofAuto().allocate(256);
+    private final Slice patternSlice = new Slice();
+    private MemorySegment patternBuffer = Arena.ofAuto().allocate(256);
     private @Nullable Call offloadableCall;
-    private long work;
+    private long workSpent;
     private long workMax;
 
     private PatternMatcher() {}
 
     /// Begins a check that stays on this thread.
     static PatternMatcher begin() {
-        var matcher = OF_THREAD.get();
+        var matcher = THREAD_MATCHER.get();
         matcher.offloadableCall = null;
-        matcher.work = 0;
+        matcher.workSpent = 0;
         matcher.workMax = WORK_MAX;
         return matcher;
     }
@@ -63,41 +63,41 @@ final class PatternMatcher {
     }
 
     boolean matches(GlobPattern pattern, Slice name) {
-        if (!trySpend(PATTERN_WORK + pattern.bytes.length / 16)) {
+        if (!trySpendWork(BASE_WORK_PER_PATTERN + pattern.bytes.length / 16)) {
             return false;
         }
-        int compared = Glob.matchAndCountBytes(copyOf(pattern), name, false, Glob.REPEATED_COMPARISONS_MAX);
-        work += Math.abs((long) compared);
+        int compared = Glob.matchAndCountBytes(copyOffHeap(pattern), name, false, Glob.REPEATED_COMPARISONS_MAX);
+        workSpent += Math.abs((long) compared);
         return compared > 0;
     }
 
     /// Whether the name has the same bytes as the pattern.
-    boolean isSame(GlobPattern pattern, Slice name) {
-        return trySpend(PATTERN_WORK + pattern.bytes.length / 16)
-                && copyOf(pattern).sameAs(name);
+    boolean equalsLiterally(GlobPattern pattern, Slice name) {
+        return trySpendWork(BASE_WORK_PER_PATTERN + pattern.bytes.length / 16)
+                && copyOffHeap(pattern).sameAs(name);
     }
 
     /// Counts work that is about to be done; false if the check has reached its limit, so that it must deny.
-    boolean trySpend(long more) {
-        work += more;
+    boolean trySpendWork(long more) {
+        workSpent += more;
         var call = offloadableCall;
-        if (work > SLOW_WORK && call != null) {
+        if (workSpent > OFFLOAD_WORK_THRESHOLD && call != null) {
             offloadableCall = null;
             call.expectWork(Long.MAX_VALUE);
         }
-        return !isExhausted();
+        return !isWorkLimitExceeded();
     }
 
-    boolean isExhausted() {
-        return work > workMax;
+    boolean isWorkLimitExceeded() {
+        return workSpent > workMax;
     }
 
-    private Slice copyOf(GlobPattern pattern) {
+    private Slice copyOffHeap(GlobPattern pattern) {
         var bytes = pattern.bytes;
-        if (bytes.length > memory.byteSize()) {
-            memory = Arena.ofAuto().allocate(2L * bytes.length);
+        if (bytes.length > patternBuffer.byteSize()) {
+            patternBuffer = Arena.ofAuto().allocate(2L * bytes.length);
         }
-        Memory.copy(bytes, 0, memory.address(), bytes.length);
-        return view.point(memory.address(), bytes.length);
+        Memory.copy(bytes, 0, patternBuffer.address(), bytes.length);
+        return patternSlice.point(patternBuffer.address(), bytes.length);
     }
 }

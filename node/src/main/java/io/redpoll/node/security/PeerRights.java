@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// are only for the members of a cluster.
 public final class PeerRights {
     /// A refusal is not charged while it waits for the peer.
-    private static final int NAME_LENGTH_MAX = 64;
+    private static final int SHOWN_NAME_LENGTH_MAX = 64;
 
     /// The kind of process, with the commands of which a user must have one for each right.
     public enum ServerKind {
@@ -40,10 +40,10 @@ public final class PeerRights {
 
         // Map.of and List.of are immutable.
         @SuppressWarnings("ImmutableEnumChecker")
-        private final Map<Right, List<String>> commands;
+        private final Map<Right, List<String>> commandsByRight;
 
-        ServerKind(Map<Right, List<String>> commands) {
-            this.commands = commands;
+        ServerKind(Map<Right, List<String>> commandsByRight) {
+            this.commandsByRight = commandsByRight;
         }
 
         private boolean isOnlyForMembers(Right right) {
@@ -53,27 +53,27 @@ public final class PeerRights {
 
     private final ServerKind kind;
     private final Users users;
-    private final Supplier<CommandTable> table;
+    private final Supplier<CommandTable> commandTable;
 
-    public PeerRights(ServerKind kind, Users users, Supplier<CommandTable> table) {
+    public PeerRights(ServerKind kind, Users users, Supplier<CommandTable> commandTable) {
         this.kind = kind;
         this.users = users;
-        this.table = table;
+        this.commandTable = commandTable;
     }
 
     /// The rights of a user, which follow later changes of its rules.
     public PeerUser of(AclUser user) {
-        return right -> refusal(user, right);
+        return right -> refusalReason(user, right);
     }
 
-    private @Nullable String refusal(AclUser user, Right right) {
+    private @Nullable String refusalReason(AclUser user, Right right) {
         if (user.name().equals(PeerLogin.CLUSTER_USER)) {
             return users.hasClusterSecret() ? null : "NOPERM cluster-secret is no longer set there";
         }
         if (users.hasClusterSecret() && kind.isOnlyForMembers(right)) {
             return "NOPERM Only a process that knows cluster-secret may do this";
         }
-        var names = kind.commands.get(right);
+        var names = kind.commandsByRight.get(right);
         if (names == null) {
             return kind == ServerKind.SENTINEL
                     ? "NOPERM This is a sentinel, not a node"
@@ -82,12 +82,12 @@ public final class PeerRights {
         boolean exists = users.find(user.name()) == user;
         return exists && mayRunAny(names, user.account()::mayRun)
                 ? null
-                : "NOPERM User " + Ascii.truncate(user.name(), NAME_LENGTH_MAX, "...")
+                : "NOPERM User " + Ascii.truncate(user.name(), SHOWN_NAME_LENGTH_MAX, "...")
                         + " has no permissions to run the '" + names.getFirst() + "' command";
     }
 
     private boolean mayRunAny(List<String> names, Predicate<Command> mayRun) {
-        var commands = table.get();
+        var commands = commandTable.get();
         return names.stream().map(commands::find).anyMatch(command -> command != null && mayRun.test(command));
     }
 
@@ -96,17 +96,21 @@ public final class PeerRights {
     ///
     /// @param lines each a name followed by its rules
     /// @param login how this node logs in at the others
-    public boolean admitMember(List<String> lines, PeerLogin login) {
-        var present = users.all().stream().map(AclUser::line).toList();
-        return login.user().equals(PeerLogin.CLUSTER_USER) || admit(lines, login) || !admit(present, login);
+    public boolean wouldKeepNodeLogin(List<String> lines, PeerLogin login) {
+        var present = users.all().stream().map(AclUser::nameAndRules).toList();
+        return login.user().equals(PeerLogin.CLUSTER_USER)
+                || acceptsNodeLogin(lines, login)
+                || !acceptsNodeLogin(present, login);
     }
 
-    private boolean admit(List<String> lines, PeerLogin login) {
+    private boolean acceptsNodeLogin(List<String> lines, PeerLogin login) {
         var words = lines.stream().map(line -> List.of(line.split(" ", -1))).toList();
-        var accounts = users.accounts(words, table.get());
-        var account = accounts.get(login.user().isEmpty() ? Users.DEFAULT : Users.latin(login.user()));
-        if (login.password().isEmpty() || account == null || !account.acceptsPassword(Users.latin(login.password()))) {
-            account = accounts.get(Users.DEFAULT);
+        var accounts = users.parseAccounts(words, commandTable.get());
+        var account = accounts.get(login.user().isEmpty() ? Users.DEFAULT_NAME : Users.toLatin1(login.user()));
+        if (login.password().isEmpty()
+                || account == null
+                || !account.acceptsPassword(Users.toLatin1(login.password()))) {
+            account = accounts.get(Users.DEFAULT_NAME);
             if (account == null || !account.isEnabled() || !account.takesAnyPassword()) {
                 return false;
             }

@@ -14,7 +14,7 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
     private static final int RULES_MAX = 1000;
 
     /// The heap size of this object and its parts, without any rule.
-    private static final int OBJECT_BYTES = 320;
+    private static final int OBJECT_OVERHEAD_BYTES = 320;
 
     static final Permissions NONE =
             new Permissions(CommandRules.NONE, KeyRules.NONE, ChannelRules.NONE, DatabaseRules.EVERYTHING);
@@ -22,7 +22,7 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
             CommandRules.EVERYTHING, KeyRules.EVERYTHING, ChannelRules.EVERYTHING, DatabaseRules.EVERYTHING);
 
     /// Whether every command may run on all data.
-    boolean allowEverything() {
+    boolean allowsEverything() {
         return commands.allowsAll() && keys.allowsAll() && channels.allowsAll() && databases.allowsAll();
     }
 
@@ -30,26 +30,26 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
     ///
     /// @param positions scratch space
     @Nullable
-    Denial denial(Command command, Arguments call, int database, KeyPositions positions, PatternMatcher matcher) {
-        if (!matcher.trySpend(call.count()) || !commands.allow(command, call)) {
+    Denial findDenial(Command command, Arguments call, int database, KeyPositions positions, PatternMatcher matcher) {
+        if (!matcher.trySpendWork(call.count()) || !commands.allowsCall(command, call)) {
             return new Denial(Denial.Reason.COMMAND, command.name, 0);
         }
-        if (!databases.allow(command, call, database)) {
+        if (!databases.allowsCall(command, call, database)) {
             return new Denial(Denial.Reason.DATABASE, command.name, 0);
         }
         if (!keys.allowsAll() && command.hasKeys()) {
             command.findKeys(call, positions);
             for (int i = 0; i < positions.count(); i++) {
                 int at = positions.positionOf(i);
-                if (!keys.allow(call.at(at), positions.accessOf(i), matcher)) {
+                if (!keys.allowsKey(call.at(at), positions.accessOf(i), matcher)) {
                     return Denial.of(Denial.Reason.KEY, call.at(at), at);
                 }
             }
         }
-        return channels.allowsAll() ? null : channelDenial(command, call, matcher);
+        return channels.allowsAll() ? null : findChannelDenial(command, call, matcher);
     }
 
-    private @Nullable Denial channelDenial(Command command, Arguments call, PatternMatcher matcher) {
+    private @Nullable Denial findChannelDenial(Command command, Arguments call, PatternMatcher matcher) {
         boolean isPattern = command.name.equals("psubscribe");
         int last = switch (command.name) {
             case "publish", "spublish" -> 1;
@@ -57,7 +57,7 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
             default -> 0;
         };
         for (int at = 1; at <= last; at++) {
-            if (!channels.allow(call.at(at), isPattern, matcher)) {
+            if (!channels.allowsChannel(call.at(at), isPattern, matcher)) {
                 return Denial.of(Denial.Reason.CHANNEL, call.at(at), at);
             }
         }
@@ -66,9 +66,9 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
 
     /// Checks the limit before a user gets another pattern, first argument, selector or password.
     ///
-    /// @param rules how many rules of this kind the user already has
-    static void requireRoom(int rules) throws RuleException {
-        if (rules >= RULES_MAX) {
+    /// @param ruleCount how many rules of this kind the user already has
+    static void requireBelowRuleLimit(int ruleCount) throws RuleException {
+        if (ruleCount >= RULES_MAX) {
             throw new RuleException("A user has " + RULES_MAX + " rules of a kind at most");
         }
     }
@@ -76,19 +76,19 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
     /// Returns these permissions with one more rule applied.
     ///
     /// @param rule the rule, with one character for each byte
-    Permissions with(String rule, CommandTable table) throws RuleException {
+    Permissions withRule(String rule, CommandTable table) throws RuleException {
         if (rule.isEmpty()) {
-            throw RuleException.syntax();
+            throw RuleException.syntaxError();
         }
         return switch (rule.charAt(0)) {
-            case '+', '-' -> withCommands(commands.with(rule, table));
-            case '~', '%' -> withKeys(keys.with(rule));
-            case '&' -> withChannels(channels.with(rule.substring(1)));
-            default -> withWord(rule);
+            case '+', '-' -> withCommands(commands.withRule(rule, table));
+            case '~', '%' -> withKeys(keys.withRule(rule));
+            case '&' -> withChannels(channels.withPattern(rule.substring(1)));
+            default -> withKeywordRule(rule);
         };
     }
 
-    private Permissions withWord(String rule) throws RuleException {
+    private Permissions withKeywordRule(String rule) throws RuleException {
         var word = Ascii.toLowerCase(rule);
         return switch (word) {
             case "allcommands" -> withCommands(CommandRules.EVERYTHING);
@@ -101,7 +101,7 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
             case "resetdbs" -> withDatabases(DatabaseRules.NONE);
             default -> {
                 if (!word.startsWith("db=")) {
-                    throw RuleException.syntax();
+                    throw RuleException.syntaxError();
                 }
                 yield withDatabases(DatabaseRules.of(word.substring("db=".length())));
             }
@@ -125,15 +125,19 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
     }
 
     /// Checks that a name has no spaces, because spaces separate names in files and commands.
-    static void requireName(String name) throws RuleException {
+    static void requireValidName(String name) throws RuleException {
         if (name.chars().anyMatch(character -> character == 0 || Character.isWhitespace(character))) {
-            throw RuleException.syntax();
+            throw RuleException.syntaxError();
         }
     }
 
     /// An estimate of the heap that the permissions take.
-    long bytes() {
-        return OBJECT_BYTES + commands.bytes() + keys.bytes() + channels.bytes() + databases.bytes();
+    long heapBytes() {
+        return OBJECT_OVERHEAD_BYTES
+                + commands.heapBytes()
+                + keys.heapBytes()
+                + channels.heapBytes()
+                + databases.heapBytes();
     }
 
     /// The format of ACL LIST: the rules that create these permissions from [#NONE].

@@ -14,7 +14,7 @@ public final class RuleException extends Exception {
         return String.valueOf(getMessage());
     }
 
-    static RuleException syntax() {
+    static RuleException syntaxError() {
         return new RuleException(SYNTAX);
     }
 }

@@ -47,17 +47,17 @@ public final class UserChanges {
     private static final long RETRY_SECONDS = 1;
 
     /// The heap memory of a string in a list, without its characters.
-    private static final long LINE_BYTES = 56;
+    private static final long LINE_OVERHEAD_BYTES = 56;
 
     private final Users users;
-    private final @Nullable AclFile file;
+    private final @Nullable AclFile aclFile;
     private final Sessions sessions;
     private final Function<AclUser, Collection<Session>> unauthorizedSubscribers;
     private final Runnable onChange;
     private final Cluster cluster;
 
     private final Object fileLock = new Object();
-    private final AtomicBoolean isPublishing = new AtomicBoolean();
+    private final AtomicBoolean isPublishingEdits = new AtomicBoolean();
     private final AtomicReference<CompletableFuture<@Nullable String>> lastChange =
             new AtomicReference<>(CompletableFuture.<@Nullable String>completedFuture(null));
 
@@ -68,7 +68,7 @@ public final class UserChanges {
     private volatile @Nullable ConfiguredUsers configured;
 
     /// Guarded by this object.
-    private long refusedVersion;
+    private long lastRefusedVersion;
 
     /// A node's access to the rest of its cluster.
     public interface Cluster {
@@ -99,18 +99,18 @@ public final class UserChanges {
         }
     }
 
-    /// @param file null if `aclfile` is not set
+    /// @param aclFile null if `aclfile` is not set
     /// @param unauthorizedSubscribers finds the clients with subscriptions that their user does not allow
     /// @param onChange run after each change
     public UserChanges(
             Users users,
-            @Nullable AclFile file,
+            @Nullable AclFile aclFile,
             Sessions sessions,
             Function<AclUser, Collection<Session>> unauthorizedSubscribers,
             Runnable onChange,
             Cluster cluster) {
         this.users = users;
-        this.file = file;
+        this.aclFile = aclFile;
         this.sessions = sessions;
         this.unauthorizedSubscribers = unauthorizedSubscribers;
         this.onChange = onChange;
@@ -118,20 +118,20 @@ public final class UserChanges {
     }
 
     /// ACL SETUSER.
-    void set(Call call, String name, List<String> rules, CommandTable table) {
+    void setUser(Call call, String name, List<String> rules, CommandTable table) {
         if (cluster.isMember()) {
             propose(call, 0, () -> setInCluster(name, rules, table), RespWriter::ok);
             return;
         }
-        var user = users.set(name, rules, table);
+        var user = users.applyRules(name, rules, table);
         onChange.run();
         close(unauthorizedSubscribers.apply(user), call.session());
         call.reply().ok();
     }
 
     /// ACL DELUSER.
-    void remove(Call call, List<String> names, CommandTable table) {
-        if (names.contains(Users.DEFAULT)) {
+    void removeUsers(Call call, List<String> names, CommandTable table) {
+        if (names.contains(Users.DEFAULT_NAME)) {
             throw CommandException.error("The 'default' user cannot be removed");
         }
         if (cluster.isMember()) {
@@ -148,49 +148,50 @@ public final class UserChanges {
     /// ACL LOAD. One runs at a time, because nobody is charged for the text of the file.
     ///
     /// @throws IOException if the file cannot be read
-    void load(Call call, AclFile from, CommandTable table) throws IOException {
+    void loadAclFile(Call call, AclFile from, CommandTable table) throws IOException {
         List<String> checked;
         synchronized (fileLock) {
             var lines = from.read();
             try {
                 if (!cluster.isMember()) {
                     replaceAll(lines, table, call.session());
-                    configured(linesWithout(Set.of()));
+                    recordConfiguredUsers(linesWithout(Set.of()));
                     call.reply().ok();
                     return;
                 }
-                checked = users.checkedLines(lines, table);
+                checked = users.validateAndNormalize(lines, table);
             } catch (CommandException e) {
                 throw from.error(" " + e.reason());
             }
         }
-        long fileBytes =
-                checked.stream().mapToLong(line -> LINE_BYTES + line.length()).sum();
+        long fileBytes = checked.stream()
+                .mapToLong(line -> LINE_OVERHEAD_BYTES + line.length())
+                .sum();
         propose(call, 2 * fileBytes, () -> loadInCluster(checked, table), RespWriter::ok);
     }
 
     /// ACL SAVE. One runs at a time, so that the file has the latest users.
-    void save(AclFile to) throws IOException {
+    void saveAclFile(AclFile to) throws IOException {
         synchronized (fileLock) {
             var all = users.all();
             to.write(all);
-            configured(all.stream().map(AclUser::line).toList());
+            recordConfiguredUsers(all.stream().map(AclUser::nameAndRules).toList());
         }
     }
 
     /// The file that `aclfile` names; null if there is none.
     @Nullable
-    AclFile file() {
-        return file;
+    AclFile aclFile() {
+        return aclFile;
     }
 
     /// Notes that the configuration now describes these users, so that the next start does not take that for an edit.
     ///
     /// @param lines in normal form
-    public void configured(List<String> lines) {
+    public void recordConfiguredUsers(List<String> lines) {
         var record = configured;
         if (record != null) {
-            record.replace(lines);
+            record.replaceConfiguredLines(lines);
         }
     }
 
@@ -199,11 +200,11 @@ public final class UserChanges {
             Call call,
             long addedBytes,
             Supplier<CompletableFuture<@Nullable String>> change,
-            Consumer<RespWriter> success) {
+            Consumer<RespWriter> writeSuccessReply) {
         if (!call.mayBlockSession()) {
             throw CommandException.error("The users of a cluster cannot be changed in a transaction");
         }
-        PendingOutcome.await(call, users.bytes() + addedBytes, () -> runSerially(change), success);
+        PendingOutcome.await(call, users.heapBytes() + addedBytes, () -> runSerially(change), writeSuccessReply);
     }
 
     /// Runs a change after the earlier ones of this node, because only one of several concurrent proposals can win.
@@ -215,7 +216,7 @@ public final class UserChanges {
         var turn = previous.isDone()
                 ? CompletableFuture.<@Nullable String>completedFuture(null)
                 : previous.whenCompleteAsync((_, _) -> {}, Thread::startVirtualThread);
-        var _ = turn.thenCompose(_ -> withRefusal(change)).whenComplete((refusal, failure) -> {
+        var _ = turn.thenCompose(_ -> catchAsRefusal(change)).whenComplete((refusal, failure) -> {
             if (failure == null) {
                 outcome.complete(refusal);
             } else {
@@ -226,7 +227,7 @@ public final class UserChanges {
     }
 
     /// Turns an invalid change into a refusal.
-    private static CompletableFuture<@Nullable String> withRefusal(
+    private static CompletableFuture<@Nullable String> catchAsRefusal(
             Supplier<CompletableFuture<@Nullable String>> change) {
         try {
             return change.get();
@@ -241,7 +242,7 @@ public final class UserChanges {
         var digest = Account.hash(String.join("\0", rules));
         return proposeWithRetry(table, 0, change -> {
             if (!digest.equals(change.getLastRulesOrDefault(name, ""))) {
-                change.addAllUsers(users.linesAfter(name, rules, table)).putLastRules(name, digest);
+                change.addAllUsers(users.linesAfterRules(name, rules, table)).putLastRules(name, digest);
             }
         });
     }
@@ -263,7 +264,7 @@ public final class UserChanges {
     private List<String> linesWithout(Set<String> names) {
         return users.all().stream()
                 .filter(user -> !names.contains(user.name()))
-                .map(AclUser::line)
+                .map(AclUser::nameAndRules)
                 .toList();
     }
 
@@ -271,7 +272,7 @@ public final class UserChanges {
         return proposeWithRetry(table, 0, change -> change.clearLastRules().addAllUsers(lines))
                 .whenComplete((refusal, failure) -> {
                     if (refusal == null && failure == null) {
-                        configured(lines);
+                        recordConfiguredUsers(lines);
                     }
                 });
     }
@@ -295,37 +296,40 @@ public final class UserChanges {
         return cluster.propose(Proposal.newBuilder().setUsers(change).build()).thenCompose(reply -> {
             if (reply.getAccepted()) {
                 if (change.getUsersCount() > 0) {
-                    published(table);
+                    onUsersAccepted(table);
                 }
                 return CompletableFuture.<@Nullable String>completedFuture(null);
             }
             if (clusterUsers.getVersion() == before.getVersion() || conflicts == CONFLICTS_MAX) {
                 return CompletableFuture.<@Nullable String>completedFuture(reply.getReason());
             }
-            return withRefusal(() -> proposeWithRetry(table, conflicts + 1, derivation));
+            return catchAsRefusal(() -> proposeWithRetry(table, conflicts + 1, derivation));
         });
     }
 
     /// Begins with the users of the saved cluster map, except for those that were edited in the configuration since it
     /// was last loaded. The edits hold on this node at once, and on the others after [#publishEdits].
-    public synchronized void start(ClusterUsers kept, ConfiguredUsers record, CommandTable table) {
+    public synchronized void start(ClusterUsers savedUsers, ConfiguredUsers record, CommandTable table) {
         configured = record;
-        if (kept.getVersion() == 0) {
-            applyClusterUsers(kept, table);
+        if (savedUsers.getVersion() == 0) {
+            applyClusterUsers(savedUsers, table);
         } else {
-            apply(kept, table); // their size was checked before they were saved
+            applyWithLocalEdits(savedUsers, table); // their size was checked before they were saved
         }
     }
 
     private boolean isEdited(String name) {
         var record = configured;
-        return record != null && record.edited().contains(name);
+        return record != null && record.editedNames().contains(name);
     }
 
     /// Proposes the users that were edited in the configuration, unless the cluster has them. Called periodically.
     public void publishEdits(CommandTable table) {
         var record = configured;
-        if (record == null || record.edited().isEmpty() || !cluster.isMember() || isPublishing.getAndSet(true)) {
+        if (record == null
+                || record.editedNames().isEmpty()
+                || !cluster.isMember()
+                || isPublishingEdits.getAndSet(true)) {
             return;
         }
         var ignored = proposeWithRetry(table, 0, change -> change.addAllUsers(linesWithout(Set.of())))
@@ -334,16 +338,16 @@ public final class UserChanges {
                         LOG.log(Level.WARNING, "The edited users hold only on this node: {0}", refusal);
                     } else {
                         CompletableFuture.delayedExecutor(RETRY_SECONDS, TimeUnit.SECONDS)
-                                .execute(() -> isPublishing.set(false));
+                                .execute(() -> isPublishingEdits.set(false));
                     }
                 });
     }
 
     /// Called when the cluster has accepted users from this node. They were derived with its edits, which end here.
-    private synchronized void published(CommandTable table) {
+    private synchronized void onUsersAccepted(CommandTable table) {
         var record = configured;
-        if (record != null && record.endEdits()) {
-            apply(clusterUsers, table);
+        if (record != null && record.clearEdits()) {
+            applyWithLocalEdits(clusterUsers, table);
         }
     }
 
@@ -354,7 +358,7 @@ public final class UserChanges {
         if (next.getVersion() == 0) {
             clusterUsers = next; // this node is in no cluster with shared users: it keeps its own until it is
             if (record != null) {
-                record.endEdits();
+                record.clearEdits();
             }
         } else if (next.getVersion() > clusterUsers.getVersion()) {
             try {
@@ -363,14 +367,14 @@ public final class UserChanges {
                 logRefusal(next.getVersion(), invalid);
                 return;
             }
-            apply(next, table);
+            applyWithLocalEdits(next, table);
         }
     }
 
     /// Each later cluster map repeats the users, so a version is logged only once.
     private void logRefusal(long version, CommandException reason) {
-        if (version != refusedVersion) {
-            refusedVersion = version;
+        if (version != lastRefusedVersion) {
+            lastRefusedVersion = version;
             LOG.severe("Cannot use version " + version + " of the cluster's users, so this node keeps its former ones: "
                     + reason.getMessage());
         }
@@ -386,7 +390,7 @@ public final class UserChanges {
         }
     }
 
-    private void apply(ClusterUsers next, CommandTable table) {
+    private void applyWithLocalEdits(ClusterUsers next, CommandTable table) {
         var record = configured;
         var lines = record == null ? next.getUsersList() : record.withEdits(next.getUsersList());
         // A view, so that only the words of one line are in the heap at a time.
@@ -406,7 +410,7 @@ public final class UserChanges {
     }
 
     /// Whether the cluster decides which users this node has.
-    public boolean areShared() {
+    public boolean areUsersClusterManaged() {
         return clusterUsers.getVersion() > 0;
     }
 

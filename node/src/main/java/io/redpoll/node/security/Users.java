@@ -25,24 +25,24 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Safe for any thread; changes are made one at a time. Names and rules have one character for each byte.
 public final class Users {
-    public static final String DEFAULT = "default";
+    public static final String DEFAULT_NAME = "default";
 
     /// The limit for the heap that all users take.
-    private static final long BYTES_MAX = 32L << 20;
+    private static final long HEAP_BYTES_MAX = 32L << 20;
 
     /// How far a change may exceed the limit between its rules, so that a password can be replaced at the limit.
-    private static final int INTERIM_BYTES = 64 << 10;
+    private static final int TEMPORARY_EXCESS_BYTES = 64 << 10;
 
     /// The heap that each word of a selector, or number of a list, takes while it is parsed.
-    private static final int WORD_BYTES = 64;
+    private static final int HEAP_BYTES_PER_WORD = 64;
 
     /// The limit for the work of one ACL SETUSER, in copied bytes of about 1 ns each. Each rule copies the earlier
     /// ones.
-    private static final long WORK_MAX = 1 << 30;
+    private static final long SETUSER_WORK_MAX = 1 << 30;
 
     private static final CommandTable NO_COMMANDS = CommandTable.of();
 
-    private final HeapAccount heap = HeapBudget.USERS.openAccount(BYTES_MAX);
+    private final HeapAccount heapAccount = HeapBudget.USERS.openAccount(HEAP_BYTES_MAX);
     private final AclLog log;
     private final BooleanSupplier allowsAllChannels;
     private final AclUser defaultUser;
@@ -57,10 +57,10 @@ public final class Users {
     public Users(AclLog log, BooleanSupplier allowsAllChannels) {
         this.log = log;
         this.allowsAllChannels = allowsAllChannels;
-        this.defaultUser = new AclUser(DEFAULT, log, Account.OPEN);
+        this.defaultUser = new AclUser(DEFAULT_NAME, log, Account.UNRESTRICTED);
         this.clusterUser = new AclUser(PeerLogin.CLUSTER_USER, log, Account.NEW);
-        users.put(DEFAULT, defaultUser);
-        updateCharge();
+        users.put(DEFAULT_NAME, defaultUser);
+        updateHeapCharge();
     }
 
     /// Sets the task that runs after each change of a user. It must not block.
@@ -70,14 +70,14 @@ public final class Users {
 
     /// Sets the passwords of the built-in user: `cluster-secret` and `second-cluster-secret`. With none, nobody can log
     /// in as that user.
-    public synchronized void requireClusterSecret(List<String> secrets) {
-        clusterUser.account(
-                Account.withoutPermissions(secrets.stream().map(Users::latin).toList()));
+    public synchronized void setClusterSecrets(List<String> secrets) {
+        clusterUser.setAccount(
+                Account.withoutPermissions(secrets.stream().map(Users::toLatin1).toList()));
         onChange.run();
     }
 
     boolean hasClusterSecret() {
-        return !clusterUser.account().hashes().isEmpty();
+        return !clusterUser.account().passwordHashes().isEmpty();
     }
 
     public AclUser defaultUser() {
@@ -96,73 +96,73 @@ public final class Users {
     /// Sets the passwords of the default user (`requirepass`). If there are none, no login is needed.
     ///
     /// @return a task that restores the former passwords, unless the user has changed again
-    public synchronized Runnable requirePassword(List<String> passwords) {
+    public synchronized Runnable setDefaultPasswords(List<String> passwords) {
         var former = defaultUser.account();
         try {
-            var account = former.with("resetpass", NO_COMMANDS, Account.NEW);
+            var account = former.withRule("resetpass", NO_COMMANDS, Account.NEW);
             if (passwords.isEmpty()) {
-                account = account.with("nopass", NO_COMMANDS, Account.NEW);
+                account = account.withRule("nopass", NO_COMMANDS, Account.NEW);
             }
             for (var password : passwords) {
-                account = account.with(">" + latin(password), NO_COMMANDS, Account.NEW);
+                account = account.withRule(">" + toLatin1(password), NO_COMMANDS, Account.NEW);
             }
-            defaultUser.account(account);
-            updateCharge();
+            defaultUser.setAccount(account);
+            updateHeapCharge();
         } catch (RuleException e) {
             throw new IllegalStateException("every password can be set: " + e.reason(), e);
         }
         var changed = defaultUser.account();
-        return () -> restoreDefault(former, changed);
+        return () -> restoreDefaultUser(former, changed);
     }
 
-    private synchronized void restoreDefault(Account former, Account expected) {
+    private synchronized void restoreDefaultUser(Account former, Account expected) {
         if (defaultUser.account().equals(expected)) {
-            defaultUser.account(former);
-            updateCharge();
+            defaultUser.setAccount(former);
+            updateHeapCharge();
         }
     }
 
     /// The users as lines of a configuration file. Each line is a name followed by its rules.
-    public List<List<String>> lines() {
-        return users.values().stream().map(AclUser::words).toList();
+    public List<List<String>> configLines() {
+        return users.values().stream().map(AclUser::configWords).toList();
     }
 
     /// Converts lines of a configuration file to the format of [#replaceAll], which has one character for each byte.
-    public static List<List<String>> described(List<List<String>> lines) {
+    public static List<List<String>> toLatin1Lines(List<List<String>> lines) {
         return lines.stream()
-                .map(words -> words.stream().map(Users::latin).toList())
+                .map(words -> words.stream().map(Users::toLatin1).toList())
                 .toList();
     }
 
     /// Converts text to the format of this package, with one character for each byte.
-    public static String latin(String text) {
+    public static String toLatin1(String text) {
         return new String(LosslessUtf8.encode(text), StandardCharsets.ISO_8859_1);
     }
 
     /// Whether each of these passwords logs a client in as the default user, and a password is needed if any is given.
-    public boolean defaultAdmits(List<String> passwords) {
+    public boolean defaultUserAccepts(List<String> passwords) {
         var user = defaultUser();
         return passwords.stream()
-                .allMatch(password -> !user.needsNoPassword() && user.account().acceptsPassword(latin(password)));
+                .allMatch(password -> !user.needsNoPassword() && user.account().acceptsPassword(toLatin1(password)));
     }
 
     /// Logs a client in.
     ///
     /// @return whether the password is right; otherwise nothing has changed, and the ACL log has an entry
     public boolean login(Session session, Slice name, Slice password) {
-        var user = name.length() > Slice.TEXT_BYTES_MAX ? null : findForLogin(text(name));
+        var user = name.length() > Slice.TEXT_BYTES_MAX ? null : findForLogin(toLatin1(name));
         // A password is also checked for unknown users, so that the time does not reveal whether the user exists.
         boolean isRight = (user == null ? Account.NEW : user.account()).acceptsPassword(password);
         if (user == null || !isRight) {
             var context = session.isInMulti() ? Authorization.Context.MULTI : Authorization.Context.TOPLEVEL;
-            log.denied(new Denial(Denial.Reason.AUTH, "AUTH", 0), context, shortened(name), session);
+            log.logDenial(new Denial(Denial.Reason.AUTH, "AUTH", 0), context, truncatedName(name), session);
             return false;
         }
         session.login(user, true);
-        if (findForLogin(text(name)) != user) {
+        if (findForLogin(toLatin1(name)) != user) {
             session.markClosing(); // another thread has just removed the user, and may have missed this connection
         }
-        log.admitted(user.name(), session);
+        log.logLogin(user.name(), session);
         return true;
     }
 
@@ -170,12 +170,12 @@ public final class Users {
         return name.equals(clusterUser.name()) ? clusterUser : users.get(name);
     }
 
-    private static String shortened(Slice name) {
-        return text(new Slice().point(name.address(), Math.min(name.length(), Slice.TEXT_BYTES_MAX / 64)));
+    private static String truncatedName(Slice name) {
+        return toLatin1(new Slice().point(name.address(), Math.min(name.length(), Slice.TEXT_BYTES_MAX / 64)));
     }
 
     /// Converts bytes to the format of this package, with one character for each byte.
-    public static String text(Slice bytes) {
+    public static String toLatin1(Slice bytes) {
         return new String(bytes.toBytes(), StandardCharsets.ISO_8859_1);
     }
 
@@ -183,34 +183,36 @@ public final class Users {
     ///
     /// @return the user
     /// @throws CommandException with the first rule that is not valid
-    public synchronized AclUser set(String name, List<String> rules, CommandTable table) {
-        var account = accountAfter(name, rules, table);
+    public synchronized AclUser applyRules(String name, List<String> rules, CommandTable table) {
+        var account = accountAfterRules(name, rules, table);
         var user = users.get(name);
         if (user == null) {
             user = new AclUser(name, log, account);
             users.put(name, user);
         } else {
-            user.account(account);
+            user.setAccount(account);
         }
-        updateCharge();
+        updateHeapCharge();
         onChange.run();
         return user;
     }
 
     /// Returns the account that a user would have after these rules. The user need not exist yet.
-    private Account accountAfter(String name, List<String> rules, CommandTable table) {
-        requireName(name);
+    private Account accountAfterRules(String name, List<String> rules, CommandTable table) {
+        requireValidName(name);
         var user = users.get(name);
-        long presentBytes = user == null ? 0 : user.bytes();
-        long bytesMax = presentBytes + Math.max(0, heap.bytesMax() - heap.usedBytes()) - AclUser.ownBytes(name);
-        var account = with(
+        long presentBytes = user == null ? 0 : user.heapBytes();
+        long bytesMax = presentBytes
+                + Math.max(0, heapAccount.bytesMax() - heapAccount.usedBytes())
+                - AclUser.heapBytesWithoutRules(name);
+        var account = accountWithRules(
                 rules,
                 user == null ? initialAccount() : user.account(),
                 initialAccount(),
                 table,
-                bytesMax + INTERIM_BYTES,
-                WORK_MAX);
-        requireRoom(account.bytes(), bytesMax);
+                bytesMax + TEMPORARY_EXCESS_BYTES,
+                SETUSER_WORK_MAX);
+        requireRoom(account.heapBytes(), bytesMax);
         return account;
     }
 
@@ -221,48 +223,48 @@ public final class Users {
     }
 
     /// Charges even beyond the limit, because users from a file or from the cluster are never refused.
-    private void updateCharge() {
-        heap.charge(users.values().stream().mapToLong(AclUser::bytes).sum() - heap.usedBytes());
+    private void updateHeapCharge() {
+        heapAccount.charge(users.values().stream().mapToLong(AclUser::heapBytes).sum() - heapAccount.usedBytes());
     }
 
     /// Ends the charge for the users, because a sentinel can start again within its process.
     public synchronized void close() {
-        heap.release(heap.usedBytes());
+        heapAccount.release(heapAccount.usedBytes());
     }
 
     /// An estimate of the heap that all users take.
-    long bytes() {
-        return heap.usedBytes();
+    long heapBytes() {
+        return heapAccount.usedBytes();
     }
 
-    private static void requireName(String name) {
+    private static void requireValidName(String name) {
         try {
-            Permissions.requireName(name);
+            Permissions.requireValidName(name);
         } catch (RuleException e) {
             throw CommandException.error("Usernames can't contain spaces or null characters");
         }
     }
 
     /// @param initial what `reset` and each selector start from
-    private static Account with(
+    private static Account accountWithRules(
             List<String> rules, Account before, Account initial, CommandTable table, long bytesMax, long workMax) {
         var account = before;
         long work = 0;
-        for (var rule : withWholeSelectors(rules)) {
+        for (var rule : joinSelectorWords(rules)) {
             long separators =
                     rule.chars().filter(next -> next == ' ' || next == ',').count();
-            long ruleBytes = rule.length() + WORD_BYTES * separators;
+            long ruleBytes = rule.length() + HEAP_BYTES_PER_WORD * separators;
             requireRoom(ruleBytes, bytesMax);
-            work += account.bytes() + separators * ruleBytes;
+            work += account.heapBytes() + separators * ruleBytes;
             if (work > workMax) {
                 throw CommandException.error("Too many ACL rules for one command. Use several commands");
             }
             try {
-                account = account.with(rule, table, initial);
+                account = account.withRule(rule, table, initial);
             } catch (RuleException e) {
                 throw CommandException.error("Error in ACL SETUSER modifier '" + rule + "': " + e.reason());
             }
-            requireRoom(account.bytes(), bytesMax);
+            requireRoom(account.heapBytes(), bytesMax);
         }
         return account;
     }
@@ -272,7 +274,7 @@ public final class Users {
     }
 
     /// Joins the words from an opening parenthesis to the closing one.
-    static List<String> withWholeSelectors(List<String> words) {
+    static List<String> joinSelectorWords(List<String> words) {
         var rules = new ArrayList<String>();
         StringBuilder open = null;
         String first = "";
@@ -309,7 +311,7 @@ public final class Users {
                 removed.add(user);
             }
         }
-        updateCharge();
+        updateHeapCharge();
         onChange.run();
         return removed;
     }
@@ -321,7 +323,7 @@ public final class Users {
     /// @return the users that were removed or whose rules have changed
     /// @throws CommandException with the first line that is not valid; nothing has changed
     public synchronized List<AclUser> replaceAll(List<List<String>> lines, CommandTable table) {
-        var accounts = accounts(lines, table);
+        var accounts = parseAccounts(lines, table);
         var changed = new ArrayList<AclUser>();
         for (var user : users.values()) {
             var next = accounts.get(user.name());
@@ -334,8 +336,8 @@ public final class Users {
         }
         users.keySet().retainAll(accounts.keySet());
         accounts.forEach((name, account) -> users.computeIfAbsent(name, added -> new AclUser(added, log, account))
-                .account(account));
-        updateCharge();
+                .setAccount(account));
+        updateHeapCharge();
         onChange.run();
         return changed;
     }
@@ -349,8 +351,8 @@ public final class Users {
         long roomBytes = 3 * HeapBudget.USERS.bytesMax();
         var names = new HashSet<String>();
         for (var line : lines) {
-            long wordBytes =
-                    WORD_BYTES * line.chars().filter(next -> next == ' ').count();
+            long wordBytes = HEAP_BYTES_PER_WORD
+                    * line.chars().filter(next -> next == ' ').count();
             requireRoom(wordBytes, roomBytes);
             if (line.chars().anyMatch(next -> next > 0xff)) {
                 throw CommandException.error("A user has a character that is no byte");
@@ -359,9 +361,9 @@ public final class Users {
             if (words.isEmpty() || !names.add(words.getFirst())) {
                 throw CommandException.error("A user has no name of its own");
             }
-            roomBytes -= AclUser.ownBytes(words.getFirst());
-            var account = accountOf(words, Account.NEW_WITH_ALL_CHANNELS, table, roomBytes);
-            roomBytes -= Math.max(wordBytes, account.bytes());
+            roomBytes -= AclUser.heapBytesWithoutRules(words.getFirst());
+            var account = parseAccount(words, Account.NEW_WITH_ALL_CHANNELS, table, roomBytes);
+            roomBytes -= Math.max(wordBytes, account.heapBytes());
         }
     }
 
@@ -369,53 +371,53 @@ public final class Users {
     ///
     /// @throws CommandException see [#replaceAll]
     public void requireValidWithAllChannels(List<List<String>> lines, CommandTable table) {
-        lines.forEach(line -> accountOf(line, Account.NEW_WITH_ALL_CHANNELS, table, Long.MAX_VALUE));
+        lines.forEach(line -> parseAccount(line, Account.NEW_WITH_ALL_CHANNELS, table, Long.MAX_VALUE));
     }
 
-    Map<String, Account> accounts(List<List<String>> lines, CommandTable table) {
+    Map<String, Account> parseAccounts(List<List<String>> lines, CommandTable table) {
         Map<String, Account> accounts = new TreeMap<>();
         for (var line : lines) {
             var name = line.getFirst();
-            if (accounts.put(name, accountOf(line, initialAccount(), table, Long.MAX_VALUE)) != null) {
+            if (accounts.put(name, parseAccount(line, initialAccount(), table, Long.MAX_VALUE)) != null) {
                 throw CommandException.error("Duplicate user '" + name + "' found");
             }
         }
-        accounts.putIfAbsent(DEFAULT, Account.OPEN);
+        accounts.putIfAbsent(DEFAULT_NAME, Account.UNRESTRICTED);
         return accounts;
     }
 
     /// Parses a name and its rules. In a cluster, each change has the lines of all users, so unchanged ones are
     /// skipped.
-    private Account accountOf(List<String> line, Account initial, CommandTable table, long bytesMax) {
-        requireName(line.getFirst());
+    private Account parseAccount(List<String> line, Account initial, CommandTable table, long bytesMax) {
+        requireValidName(line.getFirst());
         var rules = line.subList(1, line.size());
         var user = users.get(line.getFirst());
         var present = user == null ? null : user.account();
         if (present != null && List.of(present.toString().split(" ")).equals(rules)) {
-            requireRoom(present.bytes(), bytesMax);
+            requireRoom(present.heapBytes(), bytesMax);
             return present;
         }
-        return with(rules, initial, initial, table, bytesMax, Long.MAX_VALUE);
+        return accountWithRules(rules, initial, initial, table, bytesMax, Long.MAX_VALUE);
     }
 
     /// The lines that would describe the users after a change, which the cluster has yet to agree on.
     ///
-    /// @throws CommandException see [#set]
-    synchronized List<String> linesAfter(String name, List<String> rules, CommandTable table) {
+    /// @throws CommandException see [#applyRules]
+    synchronized List<String> linesAfterRules(String name, List<String> rules, CommandTable table) {
         Map<String, Account> accounts = new TreeMap<>();
         users.forEach((known, user) -> accounts.put(known, user.account()));
-        accounts.put(name, accountAfter(name, rules, table));
-        return lines(accounts);
+        accounts.put(name, accountAfterRules(name, rules, table));
+        return formatLines(accounts);
     }
 
     /// Validates lines that describe a new set of users, and returns the lines in normal form.
     ///
     /// @throws CommandException see [#replaceAll]
-    public List<String> checkedLines(List<List<String>> lines, CommandTable table) {
-        return lines(accounts(lines, table));
+    public List<String> validateAndNormalize(List<List<String>> lines, CommandTable table) {
+        return formatLines(parseAccounts(lines, table));
     }
 
-    private static List<String> lines(Map<String, Account> accounts) {
+    private static List<String> formatLines(Map<String, Account> accounts) {
         return accounts.entrySet().stream()
                 .map(entry -> entry.getKey() + " " + entry.getValue())
                 .toList();

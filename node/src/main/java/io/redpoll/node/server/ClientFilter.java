@@ -210,7 +210,7 @@ final class ClientFilter {
     }
 
     private Predicate<Session> user(Slice name) {
-        var user = users.find(Users.text(name));
+        var user = users.find(Users.toLatin1(name));
         if (user == null) {
             throw CommandException.error("No such user '" + name + "'");
         }

@@ -123,7 +123,7 @@ public final class ConfiguredLimits implements ServerLimits {
 
     @Override
     public @Nullable User certifiedUser(String name) {
-        var user = users.find(Users.latin(name));
+        var user = users.find(Users.toLatin1(name));
         return user != null && user.isEnabled() ? user : null;
     }
 

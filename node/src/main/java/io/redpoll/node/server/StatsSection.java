@@ -156,9 +156,9 @@ public final class StatsSection implements InfoSection {
                 .line("io_threaded_writes_processed", 0)
                 .line("reply_buffer_shrinks", 0)
                 .line("reply_buffer_expands", 0)
-                .line("acl_access_denied_auth", aclLog.count(Denial.Reason.AUTH))
-                .line("acl_access_denied_cmd", aclLog.count(Denial.Reason.COMMAND))
-                .line("acl_access_denied_key", aclLog.count(Denial.Reason.KEY))
-                .line("acl_access_denied_channel", aclLog.count(Denial.Reason.CHANNEL));
+                .line("acl_access_denied_auth", aclLog.denialCount(Denial.Reason.AUTH))
+                .line("acl_access_denied_cmd", aclLog.denialCount(Denial.Reason.COMMAND))
+                .line("acl_access_denied_key", aclLog.denialCount(Denial.Reason.KEY))
+                .line("acl_access_denied_channel", aclLog.denialCount(Denial.Reason.CHANNEL));
     }
 }

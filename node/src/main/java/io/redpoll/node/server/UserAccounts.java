@@ -45,8 +45,8 @@ public final class UserAccounts implements AutoCloseable {
                 : new AuditLog(directory.resolve(aclConfig.auditLogFile()), clock);
         log = new AclLog(() -> AclConfig.of(config).logLengthMax(), ClientLine::of, clock, audit);
         users = new Users(log, () -> AclConfig.of(config).allowsAllChannels());
-        users.requirePassword(SecurityConfig.of(config).passwords());
-        users.requireClusterSecret(config.subscribe(ClusterConfig::secrets, users::requireClusterSecret));
+        users.setDefaultPasswords(SecurityConfig.of(config).passwords());
+        users.setClusterSecrets(config.subscribe(ClusterConfig::secrets, users::setClusterSecrets));
         file = aclConfig.aclFile().isEmpty() ? null : new AclFile(directory.resolve(aclConfig.aclFile()));
     }
 
@@ -87,7 +87,7 @@ public final class UserAccounts implements AutoCloseable {
     /// Stores the current users in the configuration for CONFIG REWRITE, unless they are kept in `aclfile`.
     private void storeInConfig() {
         if (file == null) {
-            AclConfig.recordUsers(config, users.lines());
+            AclConfig.recordUsers(config, users.configLines());
         }
     }
 
@@ -103,9 +103,9 @@ public final class UserAccounts implements AutoCloseable {
             if (file != null) {
                 users.replaceAll(file.read(), table);
             } else if (!lines.isEmpty()) {
-                users.replaceAll(Users.described(lines), table);
+                users.replaceAll(Users.toLatin1Lines(lines), table);
                 if (!describesDefault()) {
-                    users.requirePassword(SecurityConfig.of(config).passwords());
+                    users.setDefaultPasswords(SecurityConfig.of(config).passwords());
                 }
             }
         } catch (CommandException e) {
@@ -120,7 +120,7 @@ public final class UserAccounts implements AutoCloseable {
             return;
         }
         try {
-            users.requireValidWithAllChannels(file == null ? Users.described(next.users()) : file.read(), table);
+            users.requireValidWithAllChannels(file == null ? Users.toLatin1Lines(next.users()) : file.read(), table);
         } catch (CommandException e) {
             throw ConfigRewrite.wouldNotStartError(e.reason());
         }
@@ -129,7 +129,7 @@ public final class UserAccounts implements AutoCloseable {
     private boolean describesDefault() {
         return file != null
                 || AclConfig.of(config).users().stream()
-                        .anyMatch(line -> line.getFirst().equals(Users.DEFAULT));
+                        .anyMatch(line -> line.getFirst().equals(Users.DEFAULT_NAME));
     }
 
     /// Combines the loaded users with those that the node's cluster has agreed on.
@@ -139,16 +139,16 @@ public final class UserAccounts implements AutoCloseable {
             throws IOException {
         boolean describesDefault = describesDefault(); // before the cluster's users are noted in the configuration
         changes.start(kept, new ConfiguredUsers(directory, users, describesDefault), table);
-        if (changes.areShared()
+        if (changes.areUsersClusterManaged()
                 && !describesDefault
-                && !users.defaultAdmits(SecurityConfig.of(config).passwords())) {
+                && !users.defaultUserAccepts(SecurityConfig.of(config).passwords())) {
             LOG.warning("requirepass has no effect, because all nodes of this cluster have the same users. To add the"
                     + " password, run ACL SETUSER default >PASSWORD on another node");
         }
         config.addAfterRewriteTask(next -> {
             var lines = AclConfig.of(next).users();
             if (!lines.isEmpty()) {
-                changes.configured(users.checkedLines(Users.described(lines), table));
+                changes.recordConfiguredUsers(users.validateAndNormalize(Users.toLatin1Lines(lines), table));
             }
         });
     }
@@ -170,10 +170,10 @@ public final class UserAccounts implements AutoCloseable {
 
         @Override
         public void apply(SecurityConfig next) throws ConfigException {
-            if (changes.areShared()) {
+            if (changes.areUsersClusterManaged()) {
                 throw new ConfigException("all nodes of the cluster have the same users, change them with ACL SETUSER");
             }
-            restore = users.requirePassword(next.passwords());
+            restore = users.setDefaultPasswords(next.passwords());
         }
 
         @Override

@@ -54,7 +54,7 @@ public final class Mailbox {
         SharedBytes sharedBytes();
 
         /// The bytes that only this message keeps in the heap, without its object.
-        default int ownBytes() {
+        default int ownHeapBytes() {
             return 0;
         }
 
@@ -119,8 +119,9 @@ public final class Mailbox {
             session.connection().close();
             return;
         }
-        long heapBytes =
-                MESSAGE_HEAP_BYTES + message.ownBytes() + message.sharedBytes().retain();
+        long heapBytes = MESSAGE_HEAP_BYTES
+                + message.ownHeapBytes()
+                + message.sharedBytes().retain();
         messages.add(message);
         if (budget != null) {
             budget.chargeHeapOrEvict(heapBytes);
@@ -205,8 +206,9 @@ public final class Mailbox {
         var next = messages.poll();
         if (next != null) {
             waitingBytes.addAndGet(-next.bytes());
-            long heapBytes =
-                    MESSAGE_HEAP_BYTES + next.ownBytes() + next.sharedBytes().release();
+            long heapBytes = MESSAGE_HEAP_BYTES
+                    + next.ownHeapBytes()
+                    + next.sharedBytes().release();
             if (budget != null) {
                 budget.chargeHeapOrEvict(-heapBytes);
             }

@@ -128,7 +128,7 @@ class BitFieldCommandsTest {
     }
 
     @Test
-    void bitfieldRoReads() {
+    void bitfieldRoOnlyReadsFields() {
         transcript("""
                 > SET k "\\x01\\x02\\xff"
                 < +OK

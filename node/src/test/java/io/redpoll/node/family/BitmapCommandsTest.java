@@ -51,7 +51,7 @@ class BitmapCommandsTest {
     }
 
     @Test
-    void bitsAndOffsetsOutOfRange() {
+    void outOfRangeBitsAndOffsetsAreRefused() {
         transcript("""
                 > SETBIT k 4294967296 1
                 < -ERR bit offset is not an integer or out of range
@@ -77,7 +77,7 @@ class BitmapCommandsTest {
     }
 
     @Test
-    void bitcountInBytesAndBits() {
+    void bitcountTakesRangesInBytesAndBits() {
         transcript("""
                 > SET k foobar
                 < +OK
@@ -234,7 +234,7 @@ class BitmapCommandsTest {
     }
 
     @Test
-    void bitopOfSeveral() {
+    void bitopCombinesSeveralStrings() {
         transcript("""
                 > SET a{t} "ab\\x7f"
                 < +OK
@@ -286,7 +286,7 @@ class BitmapCommandsTest {
     }
 
     @Test
-    void bitopOfRedis82() {
+    void bitopSupportsTheOperationsOfRedis82() {
         transcriptOfOurs("""
                 > SET a{t} "\\x0f"
                 < +OK

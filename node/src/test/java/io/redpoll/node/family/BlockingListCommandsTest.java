@@ -96,7 +96,7 @@ class BlockingListCommandsTest {
     }
 
     @Test
-    void listsMayBeChained() {
+    void blockedMoveWakesTheNextBlockedClient() {
         transcript("""
                 a> BLMOVE {k}1 {k}2 LEFT RIGHT 0
                 b> BLMOVE {k}2 {k}3 LEFT RIGHT 0
@@ -113,7 +113,7 @@ class BlockingListCommandsTest {
     }
 
     @Test
-    void keysOfDifferentSlotsMayBeChained() {
+    void blockedMoveWakesAClientOfAnotherSlot() {
         transcript("""
                 a> BLMOVE one two LEFT RIGHT 0
                 b> BLMOVE two one LEFT RIGHT 0
@@ -134,7 +134,7 @@ class BlockingListCommandsTest {
     }
 
     @Test
-    void aTransactionServesAtItsEnd() {
+    void blockedClientsAreServedAfterTheTransactionEnds() {
         transcript("""
                 b> BLPOP k 0
                 blocked 1

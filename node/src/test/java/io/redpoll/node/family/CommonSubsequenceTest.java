@@ -28,9 +28,9 @@ class CommonSubsequenceTest {
                 var otherBytes = Slice.of(other.getBytes(StandardCharsets.ISO_8859_1));
                 var found = new ArrayList<String>();
                 var common = new CommonSubsequence(oneBytes, otherBytes, arena);
-                assertEquals(length, common.length(), one + " and " + other);
-                assertEquals(length, common.lengthWithRows(), one + " and " + other);
-                common.trace((i, j) -> found.add(i + " " + j));
+                assertEquals(length, common.computeLength(), one + " and " + other);
+                assertEquals(length, common.computeLengthKeepingRows(), one + " and " + other);
+                common.backtrack((i, j) -> found.add(i + " " + j));
                 assertEquals(expected, found, one + " and " + other);
             }
         }

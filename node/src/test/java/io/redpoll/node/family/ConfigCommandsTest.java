@@ -56,7 +56,7 @@ class ConfigCommandsTest {
     }
 
     @Test
-    void resetstatResets() {
+    void resetstatResetsTheStatistics() {
         assertEquals("+OK", asked.reply("CONFIG RESETSTAT"));
         assertEquals(1, resets.get());
     }

@@ -27,7 +27,7 @@ class ExpiryCommandsTest {
     }
 
     @Test
-    void expireInEveryUnit() {
+    void expiryCanBeSetInEveryUnit() {
         transcript("""
                 > SET k a
                 < +OK
@@ -85,7 +85,7 @@ class ExpiryCommandsTest {
     }
 
     @Test
-    void conditions() {
+    void expireRespectsNxXxGtAndLt() {
         transcript("""
                 > SET k a
                 < +OK
@@ -127,7 +127,7 @@ class ExpiryCommandsTest {
     }
 
     @Test
-    void wrongTimes() {
+    void invalidExpiryTimesAreRefused() {
         transcript("""
                 > SET k a
                 < +OK
@@ -147,7 +147,7 @@ class ExpiryCommandsTest {
     }
 
     @Test
-    void ttlAndPersist() {
+    void ttlShowsAndPersistRemovesTheExpiry() {
         transcript("""
                 > TTL k
                 < :-2

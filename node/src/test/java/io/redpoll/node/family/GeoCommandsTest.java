@@ -66,7 +66,7 @@ class GeoCommandsTest {
     }
 
     @Test
-    void geodistInAllUnits() {
+    void geodistSupportsAllUnits() {
         transcript("""
                 > GEOADD Sicily 13.361389 38.115556 Palermo 15.087269 37.502669 Catania
                 < :2

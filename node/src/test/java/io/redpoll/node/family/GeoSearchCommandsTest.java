@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class GeoSearchCommandsTest {
     @Test
-    void geosearchByRadius() {
+    void geosearchFindsMembersInARadius() {
         transcript("""
                 > GEOADD Sicily 13.361389 38.115556 Palermo 15.087269 37.502669 Catania 13.583333 37.316667 Agrigento
                 < :3
@@ -35,7 +35,7 @@ class GeoSearchCommandsTest {
     }
 
     @Test
-    void geosearchByBox() {
+    void geosearchFindsMembersInABox() {
         transcript("""
                 > GEOADD Sicily 13.361389 38.115556 Palermo 15.087269 37.502669 Catania 12.758489 38.788135 edge1 17.241510 38.788135 edge2
                 < :4
@@ -47,7 +47,7 @@ class GeoSearchCommandsTest {
     }
 
     @Test
-    void geosearchWithWrongArguments() {
+    void geosearchRefusesInvalidArguments() {
         transcript("""
                 > GEOADD Sicily 13.361389 38.115556 Palermo
                 < :1
@@ -89,7 +89,7 @@ class GeoSearchCommandsTest {
     }
 
     @Test
-    void geosearchstoreKeepsPlacesOrDistances() {
+    void geosearchstoreStoresPositionsOrDistances() {
         transcript("""
                 > GEOADD Sicily 13.361389 38.115556 Palermo 15.087269 37.502669 Catania
                 < :2
@@ -157,7 +157,7 @@ class GeoSearchCommandsTest {
     }
 
     @Test
-    void geosearchByPolygon() {
+    void geosearchFindsMembersInAPolygon() {
         transcriptOfOurs("""
                 > GEOADD Sicily 13.361389 38.115556 Palermo 14.733333 36.933333 Ragusa 15.087269 37.502669 Catania 15.287602 37.070104 Siracusa 13.588412 37.311348 Agrigento
                 < :5

@@ -143,7 +143,7 @@ class HashCommandsTest {
     }
 
     @Test
-    void numbersAreAdded() {
+    void numericFieldsAreIncremented() {
         transcript("""
                 > HINCRBY h n 5
                 < :5

@@ -186,7 +186,7 @@ class HashExpiryCommandsTest {
     }
 
     @Test
-    void hsetexSetsFieldsAndTheirTime() {
+    void hsetexSetsFieldsAndTheirExpiry() {
         transcriptOfOurs("""
                 > HSETEX h EX 100 FIELDS 2 a 1 b 2
                 < :1
@@ -234,7 +234,7 @@ class HashExpiryCommandsTest {
     }
 
     @Test
-    void hgetexReadsFieldsAndSetsTheirTime() {
+    void hgetexReadsFieldsAndSetsTheirExpiry() {
         transcriptOfOurs("""
                 > HSET h a 1 b 2 c 3
                 < :3
@@ -264,7 +264,7 @@ class HashExpiryCommandsTest {
     }
 
     @Test
-    void hgetdelTakesFields() {
+    void hgetdelReturnsAndDeletesFields() {
         transcriptOfOurs("""
                 > HSET h a 1 b 2 c 3
                 < :3
@@ -282,7 +282,7 @@ class HashExpiryCommandsTest {
     }
 
     @Test
-    void fieldsAreCounted() {
+    void numfieldsMustMatchTheArguments() {
         transcriptOfOurs("""
                 > HSET h a 1
                 < :1

@@ -215,7 +215,7 @@ class HyperLogLogCommandsTest {
     }
 
     @Test
-    void pfselftestFindsNothing() {
+    void pfselftestPasses() {
         transcriptOfOurs("""
                 > PFSELFTEST
                 < +OK

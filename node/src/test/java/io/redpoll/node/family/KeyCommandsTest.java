@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class KeyCommandsTest {
     @Test
-    void delUnlinkExistsTouch() {
+    void delUnlinkExistsAndTouchCountKeys() {
         transcript("""
                 > MSET a 1 b 2 c 3
                 < +OK
@@ -27,7 +27,7 @@ class KeyCommandsTest {
     }
 
     @Test
-    void type() {
+    void typeReturnsTheTypeName() {
         transcript("""
                 > SET k a
                 < +OK

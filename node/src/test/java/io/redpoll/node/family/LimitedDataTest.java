@@ -37,7 +37,7 @@ class LimitedDataTest {
     }
 
     @AfterEach
-    void nodeIsUnharmed() throws IOException {
+    void checkNodeIsHealthyAndStop() throws IOException {
         try (var running = node;
                 var last = client) {
             assertEquals("+PONG", last.ask("PING"));

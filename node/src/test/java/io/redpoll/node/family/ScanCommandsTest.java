@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class ScanCommandsTest {
     @Test
-    void keysByPattern() {
+    void keysReturnsNamesThatMatchAPattern() {
         transcript("""
                 > KEYS *
                 < []
@@ -36,7 +36,7 @@ class ScanCommandsTest {
     }
 
     @Test
-    void scanOfFewKeys() {
+    void scanReturnsFewKeysInOneCall() {
         transcript("""
                 > SCAN 0
                 < [$0, []]
@@ -98,7 +98,7 @@ class ScanCommandsTest {
     }
 
     @Test
-    void randomkey() {
+    void randomkeyReturnsAnExistingKey() {
         transcript("""
                 > RANDOMKEY
                 < $nil
@@ -110,7 +110,7 @@ class ScanCommandsTest {
     }
 
     @Test
-    void transactionsMayLookAtAllKeys() {
+    void keysAndScanWorkInATransaction() {
         transcript("""
                 > SET k a
                 < +OK
@@ -147,7 +147,7 @@ class ScanCommandsTest {
     }
 
     @Test
-    void manyKeysMatch() throws IOException {
+    void keysReturnsAllOfManyMatches() throws IOException {
         try (var peer = new RespClient(TestServers.nodePort())) {
             peer.ask("FLUSHALL");
             for (int i = 0; i < 3000; i++) {
@@ -161,7 +161,7 @@ class ScanCommandsTest {
 
     /// As in Valkey 9.
     @Test
-    void errorsNameTheCommandOfAnOption() {
+    void misplacedOptionErrorNamesTheRightCommand() {
         transcriptOfOurs("""
                 > SADD s a
                 < :1

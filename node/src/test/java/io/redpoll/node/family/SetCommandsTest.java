@@ -96,7 +96,7 @@ class SetCommandsTest {
     }
 
     @Test
-    void smoveTakesAMemberFromOneToAnother() {
+    void smoveMovesAMemberBetweenSets() {
         transcript("""
                 > SADD a 1 2
                 < :2
@@ -152,7 +152,7 @@ class SetCommandsTest {
     }
 
     @Test
-    void intersectionsUnionsAndDifferences() {
+    void setsAreIntersectedUnitedAndSubtracted() {
         transcript("""
                 > SADD a 1 2
                 < :2
@@ -247,7 +247,7 @@ class SetCommandsTest {
 
     /// A scan of all members would need a worker thread, which `Asked` does not have.
     @Test
-    void fewRandomMembersAreFoundWithoutLookingAtAll() {
+    void fewRandomMembersNeedNoFullScan() {
         var asked = new Asked(new SetCommands(), new HashCommands());
         for (int i = 0; i < 200_000; i += 5_000) {
             var names =

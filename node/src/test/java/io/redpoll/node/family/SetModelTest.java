@@ -38,7 +38,7 @@ class SetModelTest {
         "hashtable, 513, ''",
         "hashtable, 3000, m"
     })
-    void everyReadingCommandSeesEveryEncoding(String encoding, int members, String prefix) {
+    void readCommandsWorkOnEveryEncoding(String encoding, int members, String prefix) {
         try (var model = new Model(new SplittableRandom(Seed.of(members)))) {
             var set = new TreeSet<String>();
             for (int i = 0; i < members; i++) {

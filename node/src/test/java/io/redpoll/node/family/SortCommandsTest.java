@@ -70,7 +70,7 @@ class SortCommandsTest {
     }
 
     @Test
-    void otherKeysGiveOrderAndResults() {
+    void byAndGetReadOtherKeys() {
         transcript("""
                 > RPUSH ids 1 2 3
                 < :3

@@ -54,10 +54,10 @@ class SortRowsTest {
             for (int i = 0; i < count && !byThemselves; i++) {
                 var row = expected.get(i);
                 if (byText) {
-                    rows.text(
+                    rows.setSortText(
                             i, row.text == null ? null : otherBytes.of(row.text.getBytes(StandardCharsets.ISO_8859_1)));
                 } else {
-                    rows.score(i, row.score);
+                    rows.setSortScore(i, row.score);
                 }
             }
             rows.sort();
@@ -71,7 +71,7 @@ class SortRowsTest {
     }
 
     @Test
-    void rowsComeOutInTheOrderOfTextsOrScores() {
+    void rowsAreSortedByTextOrScore() {
         var random = new Random(Seed.get());
         for (int round = 0; round < 400; round++) {
             int count = random.nextInt(round % 20 == 0 ? 3000 : 40);

@@ -42,7 +42,7 @@ class SortedSetAlgebraCommandsTest {
     }
 
     @Test
-    void intersectionsAndDifferences() {
+    void sortedSetsAreIntersectedAndSubtracted() {
         transcript("""
                 > ZADD a 1 x 2 y 3 z
                 < :3
@@ -90,7 +90,7 @@ class SortedSetAlgebraCommandsTest {
     }
 
     @Test
-    void withScores() {
+    void withScoresRepliesFlatInResp2() {
         transcript("""
                 > HELLO 2
                 < …
@@ -108,7 +108,7 @@ class SortedSetAlgebraCommandsTest {
     }
 
     @Test
-    void withScoresInPairs() {
+    void withScoresRepliesWithPairsInResp3() {
         transcript("""
                 > HELLO 3
                 < …
@@ -168,7 +168,7 @@ class SortedSetAlgebraCommandsTest {
     }
 
     @Test
-    void wrongArguments() {
+    void invalidArgumentsAreRefused() {
         transcript("""
                 > ZADD a 1 x
                 < :1

@@ -49,7 +49,7 @@ class SortedSetCommandsTest {
     }
 
     @Test
-    void zaddWithConditions() {
+    void zaddObeysItsConditions() {
         transcript("""
                 > ZADD k XX 1 a
                 < :0
@@ -99,7 +99,7 @@ class SortedSetCommandsTest {
     }
 
     @Test
-    void zaddWithIncrement() {
+    void zaddWithIncrementAddsToTheScore() {
         transcript("""
                 > ZADD k INCR 5 a
                 < $5
@@ -171,7 +171,7 @@ class SortedSetCommandsTest {
     }
 
     @Test
-    void zrankWithScore() {
+    void zrankCanReturnTheScore() {
         transcriptOfOurs("""
                 > ZADD k 1 a 2.5 b
                 < :2
@@ -221,7 +221,7 @@ class SortedSetCommandsTest {
     }
 
     @Test
-    void zscanWithoutScores() {
+    void zscanCanOmitScores() {
         transcriptOfOurs("""
                 > ZADD k 1 a 2.5 b
                 < :2

@@ -36,7 +36,7 @@ class SortedSetModelTest {
     @ParameterizedTest
     @CsvSource({"listpack, 5", "listpack, 128", "skiplist, 129", "skiplist, 3000"})
     @Rotates
-    void everyReadingCommandSeesEveryEncoding(String encoding, int members) {
+    void readCommandsWorkOnEveryEncoding(String encoding, int members) {
         try (var model = new Model(new SplittableRandom(Seed.of(members)))) {
             var set = new HashMap<String, Double>();
             for (int i = 0; i < members; i++) {

@@ -36,7 +36,7 @@ class SortedSetPopCommandsTest {
     }
 
     @Test
-    void zpopWithACount() {
+    void zpopWithACountRepliesFlatInResp2() {
         transcript("""
                 > HELLO 2
                 < …
@@ -52,7 +52,7 @@ class SortedSetPopCommandsTest {
     }
 
     @Test
-    void zpopWithACountInPairs() {
+    void zpopWithACountRepliesWithPairsInResp3() {
         transcript("""
                 > HELLO 3
                 < …
@@ -98,7 +98,7 @@ class SortedSetPopCommandsTest {
     }
 
     @Test
-    void zrandmember() {
+    void zrandmemberReturnsRandomMembers() {
         transcript("""
                 > ZADD k 1 a
                 < :1
@@ -126,7 +126,7 @@ class SortedSetPopCommandsTest {
     }
 
     @Test
-    void zrandmemberWithScores() {
+    void zrandmemberScoresAreFlatInResp2() {
         transcript("""
                 > HELLO 2
                 < …
@@ -138,7 +138,7 @@ class SortedSetPopCommandsTest {
     }
 
     @Test
-    void zrandmemberWithScoresInPairs() {
+    void zrandmemberScoresArePairedInResp3() {
         transcript("""
                 > HELLO 3
                 < …

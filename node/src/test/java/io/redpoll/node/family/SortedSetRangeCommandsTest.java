@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class SortedSetRangeCommandsTest {
     @Test
-    void zrangeByRank() {
+    void zrangeSelectsByRank() {
         transcript("""
                 > ZADD k 1 a 2 b 3 c 4 d
                 < :4
@@ -40,7 +40,7 @@ class SortedSetRangeCommandsTest {
     }
 
     @Test
-    void rangesWithScores() {
+    void rangeScoresAreFlatInResp2() {
         transcript("""
                 > HELLO 2
                 < …
@@ -56,7 +56,7 @@ class SortedSetRangeCommandsTest {
     }
 
     @Test
-    void rangesWithScoresInPairs() {
+    void rangeScoresArePairedInResp3() {
         transcript("""
                 > HELLO 3
                 < …
@@ -72,7 +72,7 @@ class SortedSetRangeCommandsTest {
     }
 
     @Test
-    void rangesByScore() {
+    void rangesSelectByScore() {
         transcript("""
                 > ZADD k 1 a 2 b 3 c 4 d
                 < :4
@@ -116,7 +116,7 @@ class SortedSetRangeCommandsTest {
     }
 
     @Test
-    void rangesByName() {
+    void rangesSelectByLexicographicOrder() {
         transcript("""
                 > ZADD k 0 a 0 b 0 c 0 d 0 e
                 < :5

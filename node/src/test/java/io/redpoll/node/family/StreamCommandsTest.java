@@ -105,7 +105,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void rangesGoBothWays() {
+    void rangesAreReadForwardsAndBackwards() {
         transcript("""
                 > XADD s 1-1 a 1
                 < $1-1
@@ -409,7 +409,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void numbersOfAnIdMayBeginWithBlanksAndAPlus() {
+    void idPartsMayStartWithSpacesAndAPlusSign() {
         transcript("""
                 > XADD s +1 f v
                 < $1-0

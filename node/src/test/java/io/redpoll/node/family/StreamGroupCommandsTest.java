@@ -489,7 +489,7 @@ class StreamGroupCommandsTest {
     }
 
     @Test
-    void theLastEntryIsRead() {
+    void xreadWithPlusReturnsTheLastEntry() {
         transcriptOfOurs("""
                 > XREAD STREAMS s +
                 < $nil
@@ -569,7 +569,7 @@ class StreamGroupCommandsTest {
     }
 
     @Test
-    void entriesThatWereTrimmedUnreadDoNotStayInTheLag() {
+    void trimmedUnreadEntriesDoNotCountAsLag() {
         transcriptOfOurs("""
                 > XADD x 1-0 a b
                 < $1-0
@@ -591,7 +591,7 @@ class StreamGroupCommandsTest {
     }
 
     @Test
-    void groupNeverHasReadMoreEntriesThanWereAdded() {
+    void entriesReadNeverExceedsEntriesAdded() {
         transcriptOfOurs("""
                 > XADD x 1-0 a b
                 < $1-0

@@ -131,7 +131,7 @@ class StreamProducerCommandsTest {
     }
 
     @Test
-    void expiredProducerAtTheEndIsForgottenBeforeTheNextIsAdded() throws IOException {
+    void expiredLastProducerIsRemovedBeforeANewOneIsAdded() throws IOException {
         try (var node = TestServers.start();
                 var peer = new RespClient(node.port())) {
             peer.ask("XADD s 1-1 f v");

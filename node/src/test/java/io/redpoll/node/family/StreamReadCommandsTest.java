@@ -114,7 +114,7 @@ class StreamReadCommandsTest {
     }
 
     @Test
-    void aGroupSharesEntries() {
+    void consumersOfAGroupShareTheEntries() {
         transcript("""
                 > XADD s 1 a 1
                 < $1-0
@@ -154,7 +154,7 @@ class StreamReadCommandsTest {
     }
 
     @Test
-    void aReaderWaits() {
+    void blockedReadWaitsForNewEntries() {
         transcript("""
                 > XADD s 1 a 1
                 < $1-0
@@ -272,7 +272,7 @@ class StreamReadCommandsTest {
     }
 
     @Test
-    void groupsAndStreamsMayBeCalledLikeOptions() {
+    void groupsAndStreamsMayBeNamedLikeOptions() {
         transcriptOfOurs("""
                 > COMMAND GETKEYS XREADGROUP GROUP g STREAMS STREAMS k >
                 < [$k]

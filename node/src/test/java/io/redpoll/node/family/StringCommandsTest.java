@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class StringCommandsTest {
     @Test
-    void setReadsOnlyWithGet() {
+    void setHasReadAccessOnlyWithTheGetOption() {
         transcript("""
             > COMMAND GETKEYSANDFLAGS SET a b
             < [[$a, [+OW, +update]]]
@@ -75,7 +75,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void setWithExpiry() {
+    void setStoresAnExpiryTime() {
         transcript("""
             > SET k a EX 100
             < +OK
@@ -144,7 +144,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void setnxSetexPsetex() {
+    void setnxSetexAndPsetexStoreValues() {
         transcript("""
             > SETNX k a
             < :1
@@ -172,7 +172,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void getsetGetdelGetex() {
+    void getsetGetdelAndGetexReturnTheOldValue() {
         transcript("""
             > GETSET k a
             < $nil
@@ -220,7 +220,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void mgetMsetMsetnx() {
+    void mgetMsetAndMsetnxHandleSeveralKeys() {
         transcript("""
             > MSET a 1 b 2
             < +OK
@@ -252,7 +252,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void appendStrlen() {
+    void appendExtendsTheValueAndItsStrlen() {
         transcript("""
             > STRLEN k
             < :0
@@ -274,7 +274,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void counters() {
+    void countersAreIncrementedAndDecremented() {
         transcript("""
             > INCR n
             < :1
@@ -366,7 +366,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void incrbyfloat() {
+    void incrbyfloatAddsDecimalNumbers() {
         transcript("""
             > SET n 10.50
             < +OK
@@ -402,7 +402,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void getrangeSetrange() {
+    void getrangeAndSetrangeAccessSubstrings() {
         transcript("""
             > SET k "Hello World"
             < +OK
@@ -574,7 +574,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void substrIsGetrange() {
+    void substrIsAnAliasOfGetrange() {
         transcript("""
                 > SET k "This is a string"
                 < +OK

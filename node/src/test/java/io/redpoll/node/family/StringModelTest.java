@@ -22,7 +22,7 @@ class StringModelTest {
 
     @ParameterizedTest
     @CsvSource({"int, 12345", "int, -9223372036854775808", "embstr, abc", "embstr, 0123456789", "raw, long"})
-    void everyReadingCommandSeesEveryEncoding(String encoding, String text) {
+    void readCommandsWorkOnEveryEncoding(String encoding, String text) {
         try (var model = new Model(new SplittableRandom(Seed.get()))) {
             var value = text.equals("long") ? "0123456789 \u00ff\u0000".repeat(500) : text;
             model.node.expect("+OK", "SET", "k0", value);

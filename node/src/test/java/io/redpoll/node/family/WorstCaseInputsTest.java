@@ -23,13 +23,13 @@ class WorstCaseInputsTest {
     private RespClient client;
 
     @BeforeEach
-    void start() throws IOException {
+    void startNode() throws IOException {
         node = TestServers.start();
         client = new RespClient(node.port());
     }
 
     @AfterEach
-    void stop() throws IOException {
+    void stopNode() throws IOException {
         client.close();
         node.close();
     }
@@ -40,7 +40,7 @@ class WorstCaseInputsTest {
 
     @Test
     @Rotates
-    void differenceWithManySmallSets() throws IOException {
+    void differenceWithManySmallSetsIsFast() throws IOException {
         eval("for i = 1, 1e5 do redis.call('SADD', 's', i) end for i = 6, 5e4 do redis.call('SADD', 'large', i) end");
         client.ask("SADD t 1 2 x");
         client.ask("SADD u 2 3");
@@ -56,7 +56,7 @@ class WorstCaseInputsTest {
     @ParameterizedTest
     @CsvSource({"SADD, SRANDMEMBER", "SADD, SPOP", "HSET, HRANDFIELD"})
     @Rotates
-    void distinctElementsOfASkewedTable(String add, String draw) throws IOException {
+    void distinctElementsAreDrawnFromASkewedTable(String add, String draw) throws IOException {
         var script = """
                 local function add(element) redis.call('%s', 's', element, element) end
                 for i = 1, 1e5 do redis.call('SADD', 'all', i) end
@@ -82,7 +82,7 @@ class WorstCaseInputsTest {
     }
 
     @Test
-    void missingIdsAroundAWideEntry() throws IOException {
+    void xdelOfMissingIdsAroundAWideEntryIsFast() throws IOException {
         client.ask("XADD s 1 f v");
         client.ask("XADD s 3" + " f v".repeat(100_000));
         client.ask("XADD s 5 f v");

@@ -44,7 +44,7 @@ class ChannelsTest {
     }
 
     @Test
-    void fewLongPatternsCountAsMuchWorkUntilTheyAreRemoved() {
+    void longPatternsRaiseTheMatchingCostUntilUnsubscribed() {
         var session = new Listener(2).session;
         var channel = Slice.of("c".repeat(50));
         for (int i = 0; i < 10; i++) {
@@ -63,10 +63,10 @@ class ChannelsTest {
             channels.subscribe(session, Kind.CHANNEL, Name.of(Slice.of(name)));
             channels.subscribe(session, Kind.PATTERN, Name.of(Slice.of(name)));
         }
-        assertEquals(3, channels.eventSubscriptions());
+        assertEquals(3, channels.eventSubscriptionCount());
 
         channels.unsubscribeAll(session);
-        assertEquals(0, channels.eventSubscriptions());
+        assertEquals(0, channels.eventSubscriptionCount());
     }
 
     @Test
@@ -90,7 +90,7 @@ class ChannelsTest {
     }
 
     @Test
-    void changesOfTheMapLeaveOneTaskForABusySubscriber() {
+    void clusterMapChangesQueueOnlyOneTaskForABusySubscriber() {
         var tasks = new ArrayList<Runnable>();
         var busy = new DiscardingConnection("here") {
             @Override

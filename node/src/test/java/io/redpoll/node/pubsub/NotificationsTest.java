@@ -35,7 +35,7 @@ class NotificationsTest {
     }
 
     @Test
-    void ltrimHasItsEventEvenIfItRemovesNothing() {
+    void ltrimPublishesAnEventEvenIfItRemovesNothing() {
         transcript("""
                 > RPUSH l a
                 < :1
@@ -52,7 +52,7 @@ class NotificationsTest {
     }
 
     @Test
-    void keyThatAStoredResultOverwritesIsNotNew() {
+    void storeOverAnExistingKeyPublishesNoNewKeyEvent() {
         transcript("""
                 > SADD a 1
                 < :1
@@ -73,7 +73,7 @@ class NotificationsTest {
     }
 
     @Test
-    void everyChangeOfAStringHasItsEvent() {
+    void everyStringChangePublishesAnEvent() {
         transcript("""
                 > CONFIG SET notify-keyspace-events EA
                 < +OK

@@ -33,15 +33,16 @@ class PrefixesTest {
             for (int i = random.nextInt(40); i > 0; i--) {
                 var text = text(random, partBytes);
                 boolean stays = random.nextBoolean();
-                prefixes = prefixes.with(text.getBytes(StandardCharsets.US_ASCII), stays ? staying : leaving);
+                prefixes =
+                        prefixes.withSessionAdded(text.getBytes(StandardCharsets.US_ASCII), stays ? staying : leaving);
                 if (stays) {
                     texts.add(text);
                 }
             }
-            prefixes = prefixes.without(leaving);
+            prefixes = prefixes.withSessionRemoved(leaving);
             var key = text(random, partBytes);
             var found = new ArrayList<String>();
-            int count = prefixes.forEachOf(
+            int count = prefixes.forEachMatching(
                     Slice.of(key), prefix -> found.add(new String(prefix.bytes(), StandardCharsets.US_ASCII)));
             assertEquals(texts.stream().filter(key::startsWith).toList(), found, "seed " + seed);
             assertEquals(found.size(), count);
@@ -55,14 +56,14 @@ class PrefixesTest {
         var session = session();
         var prefixes = Prefixes.NONE;
         for (int i = 10_000; i < 12_000; i++) {
-            prefixes = prefixes.with((start + i).getBytes(StandardCharsets.US_ASCII), session);
+            prefixes = prefixes.withSessionAdded((start + i).getBytes(StandardCharsets.US_ASCII), session);
         }
         var key = Slice.of(start + 20_000);
-        assertEquals(1, prefixes.forEachOf(Slice.of(start + 11_999), _ -> {}));
+        assertEquals(1, prefixes.forEachMatching(Slice.of(start + 11_999), _ -> {}));
         var threads = ManagementFactory.getThreadMXBean();
         long beganNs = threads.getCurrentThreadCpuTime();
         for (int i = 0; i < 900; i++) {
-            assertEquals(0, prefixes.forEachOf(key, _ -> {}));
+            assertEquals(0, prefixes.forEachMatching(key, _ -> {}));
         }
         long tookMs = (threads.getCurrentThreadCpuTime() - beganNs) / 1_000_000;
         assertTrue(tookMs < 50, tookMs + " ms");

@@ -151,7 +151,7 @@ class PubSubCommandsTest {
     }
 
     @Test
-    void publishWithinATransaction() {
+    void publishWorksInATransaction() {
         transcript("""
                 s> SUBSCRIBE c
                 s< [$subscribe, $c, :1]
@@ -166,7 +166,7 @@ class PubSubCommandsTest {
     }
 
     @Test
-    void subscribingWithinATransaction() {
+    void subscribeWorksInATransaction() {
         transcript("""
                 s> MULTI
                 s< +OK

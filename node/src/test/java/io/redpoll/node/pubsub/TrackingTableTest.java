@@ -63,18 +63,18 @@ class TrackingTableTest {
                     assertEquals(expected, taken());
                 }
             }
-            assertEquals(model.size(), table.keys());
+            assertEquals(model.size(), table.keyCount());
         }
-        assertEquals(model.values().stream().mapToInt(Set::size).sum(), table.items());
+        assertEquals(model.values().stream().mapToInt(Set::size).sum(), table.itemCount());
         while (model.size() > 1000) {
-            assertTrue(table.removeAny(ids));
-            assertNotNull(ids.key);
-            assertEquals(model.remove(new String(ids.key, StandardCharsets.UTF_8)), taken());
+            assertTrue(table.removeRandomKey(ids));
+            assertNotNull(ids.evictedKey);
+            assertEquals(model.remove(new String(ids.evictedKey, StandardCharsets.UTF_8)), taken());
         }
         table.clear().run();
-        assertEquals(0, table.keys());
-        assertEquals(0, table.items());
-        assertFalse(table.removeAny(ids));
+        assertEquals(0, table.keyCount());
+        assertEquals(0, table.itemCount());
+        assertFalse(table.removeRandomKey(ids));
         assertEquals(before, SLAB.exactUsedBytes());
     }
 
@@ -87,9 +87,9 @@ class TrackingTableTest {
         table.add(slice("y".repeat(1 << 20)), 1);
         assertTrue(SLAB.exactUsedBytes() - before < 1000);
         assertTrue(table.remove(slice("x".repeat(1 << 20)), ids));
-        assertTrue(table.removeAny(ids));
+        assertTrue(table.removeRandomKey(ids));
         assertEquals(Set.of(1L), taken());
-        assertNull(ids.key);
+        assertNull(ids.evictedKey);
         assertEquals(before, SLAB.exactUsedBytes());
     }
 
@@ -101,7 +101,7 @@ class TrackingTableTest {
             connected.add(id);
             table.add(slice("k"), id);
         }
-        assertTrue(table.items() <= 2, () -> table.items() + " items");
+        assertTrue(table.itemCount() <= 2, () -> table.itemCount() + " items");
         assertTrue(table.remove(slice("k"), ids));
         assertTrue(taken().contains(99_999L));
         assertEquals(before, SLAB.exactUsedBytes());
@@ -116,11 +116,11 @@ class TrackingTableTest {
         long bytes = Allocations.bytesOf(fill);
         table.clear().run();
         assertTrue(bytes < 400_000, bytes + " bytes");
-        assertEquals(0, table.bytes());
+        assertEquals(0, table.memoryBytes());
     }
 
     @Test
-    void fewRemainingKeysDoNotKeepTheirRegions() {
+    void fewRemainingKeysDoNotPinTheirMemoryRegions() {
         var slab = new Slab(1L << 30);
         var sparse = new TrackingTable(slab, _ -> true);
         var keys = IntStream.range(0, 40_000)
@@ -140,6 +140,6 @@ class TrackingTableTest {
             assertTrue(sparse.remove(keys.get(i), ids));
             assertEquals(Set.of(7L), taken());
         }
-        assertEquals(0, sparse.bytes());
+        assertEquals(0, sparse.memoryBytes());
     }
 }

@@ -28,9 +28,9 @@ class FunctionLibraryTest {
     void functionThatWaitsForItsLibraryCanBeKilled() throws InterruptedException {
         var text = LuaString.of("#!lua name=lib\nredis.register_function('f', function() end)");
         var library = LibraryLoader.loadAccepted(text, engine);
-        var endless = engine.functionRun(1 << 20);
+        var endless = engine.newFunctionRun(1 << 20);
         Thread.ofPlatform().start(() -> library.acquireLock(endless)).join();
-        var waiting = engine.functionRun(1 << 20);
+        var waiting = engine.newFunctionRun(1 << 20);
 
         waiting.stop();
 

@@ -24,7 +24,7 @@ class FunctionsTest {
     private final Functions functions = new Functions();
 
     @AfterEach
-    void clear() {
+    void clearFunctions() {
         functions.clear();
     }
 
@@ -50,8 +50,8 @@ class FunctionsTest {
 
         functions.addAll(List.of(newOwner, library("a", "i")), true);
 
-        assertSame(newOwner, functions.withFunction("F"));
-        assertNull(functions.withFunction("g"));
+        assertSame(newOwner, functions.findLibraryOfFunction("F"));
+        assertNull(functions.findLibraryOfFunction("g"));
         assertFalse(functions.contains(former));
         assertEquals(
                 List.of("c", "b", "a"),
@@ -70,7 +70,7 @@ class FunctionsTest {
 
         assertEquals("ERR Function g already exists", refusal.getMessage());
         assertEquals(present, List.copyOf(functions.libraries()));
-        assertNull(functions.withFunction("h"));
+        assertNull(functions.findLibraryOfFunction("h"));
     }
 
     /// A start adds the libraries one by one, so any work for the present ones would take quadratic time.

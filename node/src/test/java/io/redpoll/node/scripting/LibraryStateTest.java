@@ -83,7 +83,7 @@ class LibraryStateTest {
     }
 
     @Test
-    void keptRedisCallDoesNotDisturbScriptsOnOtherThreads() throws Exception {
+    void storedRedisCallDoesNotDisturbScriptsOnOtherThreads() throws Exception {
         var body = """
                 for i = 1, 20 do
                   if call('get', keys[1]) ~= args[1] or not check('get', keys[1]) then return 'wrong' end
@@ -98,7 +98,7 @@ class LibraryStateTest {
     }
 
     @Test
-    void keptFunctionsAndCoroutinesHaveThePermissionsOfTheCurrentCaller() throws IOException {
+    void storedFunctionsAndCoroutinesUseTheCurrentCallersPermissions() throws IOException {
         load("local get", """
                 get = get or coroutine.wrap(function(key)
                   local pcall = redis.pcall
@@ -114,7 +114,7 @@ class LibraryStateTest {
     }
 
     @Test
-    void keptTableIsNotChangedWhileItBecomesTheReply() throws Exception {
+    void storedTableIsNotChangedWhileItIsConvertedToAReply() throws Exception {
         load("local kept = {}", "for i = 1, 2000 do kept[i] = args[1] end return kept");
         concurrently(100, (threadClient, number) -> {
             var reply = threadClient.ask("FCALL f 1 key%d %d".formatted(number, number));
@@ -144,7 +144,7 @@ class LibraryStateTest {
     }
 
     @Test
-    void keptCoroutineIsChargedToTheCurrentCaller() throws IOException {
+    void storedCoroutineIsChargedToTheCurrentCaller() throws IOException {
         load("local step", """
                 step = step or coroutine.wrap(function()
                   local function deep(n) if n == 0 then return 0 end return 1 + deep(n - 1) end
@@ -221,7 +221,7 @@ class LibraryStateTest {
     }
 
     @Test
-    void replacedLibraryCountsUntilItsCallEnds() throws Exception {
+    void replacedLibraryIsChargedUntilItsCallEnds() throws Exception {
         var body =
                 "text = text or ('x'):rep(%d) %s return 1".formatted(Functions.HEAP_BYTES_MAX / 3 * 2, SLOW_IF_ASKED);
         load("local text", body);

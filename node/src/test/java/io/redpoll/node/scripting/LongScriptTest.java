@@ -36,7 +36,7 @@ class LongScriptTest {
     }
 
     @Test
-    void otherClientsGetBusyUntilScriptIsKilled() throws Exception {
+    void otherClientsGetBusyErrorUntilScriptIsKilled() throws Exception {
         try (var script = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
             script.send("EVAL \"while true do end\" 0");
@@ -280,7 +280,7 @@ class LongScriptTest {
     /// Runs one script more than there are threads for slow commands.
     @Test
     @Rotates
-    void otherClientsGetBusyIfScriptsTakeAllThreads() throws Exception {
+    void otherClientsGetBusyErrorIfScriptsTakeAllThreads() throws Exception {
         var text = "EVAL \"while ARGV[1] == 'long' do redis.call('get', KEYS[1]) end return 1\" 1 k";
         var scripts = new ArrayList<RespClient>();
         try (var other = new RespClient(node.port())) {
@@ -382,7 +382,7 @@ class LongScriptTest {
                 "for i = 1, 1e9 do t[i] = 'x' .. i end",
                 "local s = string.rep('x', 1e7) for i = 1, 10 do t[i] = redis.error_reply(s) end",
             })
-    void memoryIsBounded(String text) throws Exception {
+    void scriptThatAllocatesTooMuchGetsOutOfMemoryError(String text) throws Exception {
         try (var peer = new RespClient(node.port())) {
             var reply = peer.ask("EVAL \"local t = {} " + text + "\" 0");
             assertEquals("-ERR not enough memory script:", reply.substring(0, 30));

@@ -32,7 +32,7 @@ class SmallHeapScriptsTest {
     }
 
     @AfterEach
-    void nodeStillRuns() throws IOException {
+    void assertNodeStillRuns() throws IOException {
         assertEquals("+OK", client.ask("FUNCTION FLUSH"));
     }
 
@@ -47,7 +47,7 @@ class SmallHeapScriptsTest {
     }
 
     @Test
-    void valuesThatOnlyJavaVariablesKeepCannotFillTheHeap() throws IOException {
+    void valuesReferencedOnlyFromJavaCannotFillTheHeap() throws IOException {
         assertEquals(":1", eval("""
                 local nested = setmetatable({}, {})
                 local key
@@ -148,7 +148,7 @@ class SmallHeapScriptsTest {
     }
 
     @Test
-    void libraryThatHasShrunkCountsWithTheSizeThatARestartNeeds() throws IOException {
+    void shrunkLibraryIsChargedTheSizeItNeedsAtRestart() throws IOException {
         var variables = "local s = 'x' for i = 1, 20 do s = s .. s end";
         assertEquals("$first", load("first", variables, "s = #s:upper()"));
         client.ask("FCALL first 0");

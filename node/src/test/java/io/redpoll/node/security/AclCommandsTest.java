@@ -90,7 +90,7 @@ class AclCommandsTest {
     }
 
     @Test
-    void wrongRuleChangesNothing() {
+    void invalidRuleChangesNothing() {
         transcript("""
             > ACL SETUSER u reset on nopass +get
             < +OK
@@ -111,7 +111,7 @@ class AclCommandsTest {
     }
 
     @Test
-    void eachSelectorAllowsACommandAsAWhole() {
+    void oneSelectorMustAllowTheCommandAndAllItsKeys() {
         transcript("""
             > ACL SETUSER u reset on nopass (+set %W~w*) (+get +copy %R~r*)
             < +OK

@@ -74,7 +74,7 @@ class AuditLogTest {
             log = new AuditLog(pipe, Clock.SYSTEM);
             long before = HeapBudget.LOGS.usedBytes();
             for (int i = 0; i < 20_000; i++) {
-                log.login(session, "u".repeat(500), /* isAdmitted= */ true);
+                log.logLogin(session, "u".repeat(500), /* isAdmitted= */ true);
             }
             assertTrue(HeapBudget.LOGS.usedBytes() - before < 2 * RecentEntries.BYTES_MAX);
         }
@@ -89,11 +89,11 @@ class AuditLogTest {
             log = new AuditLog(pipe, Clock.SYSTEM);
         }
         try (var errors = new LogWatch()) {
-            log.login(session, "first", /* isAdmitted= */ true);
+            log.logLogin(session, "first", /* isAdmitted= */ true);
             Await.until("the write fails", () -> errors.text().contains("Cannot write the audit log"));
         }
         try (var reader = Files.newInputStream(pipe)) {
-            log.login(session, "second", /* isAdmitted= */ true);
+            log.logLogin(session, "second", /* isAdmitted= */ true);
             log.close();
 
             assertLinesMatch(
@@ -115,7 +115,7 @@ class AuditLogTest {
         var file = directory.resolve("audit.json");
         try (var log = new AuditLog(file, Clock.SYSTEM)) {
             for (int i = 0; i < 2_000; i++) {
-                log.login(session, "u".repeat(500), /* isAdmitted= */ false);
+                log.logLogin(session, "u".repeat(500), /* isAdmitted= */ false);
             }
         }
 
@@ -128,7 +128,7 @@ class AuditLogTest {
     }
 
     @Test
-    void commandThatMovesToAWorkerShowsNoSecret(@TempDir Path directory) throws IOException {
+    void offloadedCommandLogsNoSecret(@TempDir Path directory) throws IOException {
         var file = directory.resolve("audit.json");
         try (var node = TestServers.start("--audit-log", file.toString());
                 var peer = new RespClient(node.port())) {

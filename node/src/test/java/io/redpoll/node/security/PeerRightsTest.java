@@ -118,7 +118,7 @@ class PeerRightsTest {
     }
 
     @Test
-    void inAClusterPsyncAllowsEverything() {
+    void psyncPermissionGrantsAllPeerRightsInACluster() {
         try (var node = start("--cluster-enabled", "yes")) {
             assertOthersGetNothing(node);
             assertAllows(node, "sentinel", "sentinel", union(WITH_PING, WITH_REPLICAOF));
@@ -127,7 +127,7 @@ class PeerRightsTest {
     }
 
     @Test
-    void clusterSecretReservesTheInnerServices() throws IOException {
+    void internalServicesRequireTheClusterSecret() throws IOException {
         try (var node = start("--cluster-enabled", "yes", "--cluster-secret", SECRET);
                 var client = new RespClient(node.port())) {
             assertOthersGetNothing(node);
@@ -158,7 +158,7 @@ class PeerRightsTest {
     }
 
     @Test
-    void defaultUserLosesBackupsWithItsDangerousCommands() throws IOException {
+    void defaultUserWithoutDangerousCommandsCannotMakeBackups() throws IOException {
         try (var node = start();
                 var admin = admin(node)) {
             assertEquals("+OK", admin.ask("ACL SETUSER default resetkeys ~app:* -@dangerous"));

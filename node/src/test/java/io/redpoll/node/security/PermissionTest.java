@@ -95,7 +95,7 @@ class PermissionTest {
 
     @ParameterizedTest
     @EnumSource(Form.class)
-    void commandIsRefusedWithoutItsKeys(Form form) throws IOException {
+    void commandIsRefusedWithoutPermissionForItsKeys(Form form) throws IOException {
         admin.ask("ACL SETUSER limited +@all resetkeys");
         var digest = admin.ask("DEBUG DIGEST");
         for (var command : TABLE.allCommands()) {

@@ -23,20 +23,20 @@ class SavedUsersTest {
 
     @Test
     void patternsThatAddUpToAllKeysAreLoaded() {
-        users.set("u", List.of("%W~*", "~a", "%R~*"), TABLE);
+        users.applyRules("u", List.of("%W~*", "~a", "%R~*"), TABLE);
         assertLoads();
     }
 
     @Test
     void binaryNamesDoNotBecomeDuplicates() {
-        users.set(Character.toString(0xfe), List.of(), TABLE);
-        users.set(Character.toString(0xff), List.of(), TABLE);
+        users.applyRules(Character.toString(0xfe), List.of(), TABLE);
+        users.applyRules(Character.toString(0xff), List.of(), TABLE);
         assertLoads();
     }
 
     @Test
     void binaryNamesAndPatternsAreKept() {
-        users.set("\376", List.of("~\377*", "&\303\244\303"), TABLE);
+        users.applyRules("\376", List.of("~\377*", "&\303\244\303"), TABLE);
         var before = users.all().toString();
 
         assertLoads();
@@ -46,18 +46,19 @@ class SavedUsersTest {
 
     @Test
     void revokedFirstArgumentsCountTowardsTheLimit() {
-        users.set("u", IntStream.range(0, 1000).mapToObj(i -> "+get|" + i).toList(), TABLE);
-        assertThrows(CommandException.class, () -> users.set("u", List.of("-@fast", "+get|x", "-@fast"), TABLE));
+        users.applyRules(
+                "u", IntStream.range(0, 1000).mapToObj(i -> "+get|" + i).toList(), TABLE);
+        assertThrows(CommandException.class, () -> users.applyRules("u", List.of("-@fast", "+get|x", "-@fast"), TABLE));
         assertLoads();
     }
 
     @Test
     void aclFileRefusesAnEmptyName(@TempDir Path directory) {
-        users.set("", List.of(), TABLE);
+        users.applyRules("", List.of(), TABLE);
         assertThrows(IOException.class, () -> new AclFile(directory.resolve("users.acl")).write(users.all()));
     }
 
     private void assertLoads() {
-        assertDoesNotThrow(() -> users.replaceAll(Users.described(users.lines()), TABLE));
+        assertDoesNotThrow(() -> users.replaceAll(Users.toLatin1Lines(users.configLines()), TABLE));
     }
 }

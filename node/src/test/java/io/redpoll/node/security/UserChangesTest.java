@@ -153,7 +153,7 @@ class UserChangesTest {
     @Test
     void fileThatWasLoadedDoesNotUndoLaterCommands() throws IOException {
         var node = new Member("node", "a off");
-        var lines = node.users.checkedLines(List.of(words("a on")), TABLE);
+        var lines = node.users.validateAndNormalize(List.of(words("a on")), TABLE);
         assertNull(node.changes.loadInCluster(lines, TABLE).join());
         assertEquals(1, node.remove("a"));
         assertEquals(List.of("default"), new Member("node", "a on").enabled());

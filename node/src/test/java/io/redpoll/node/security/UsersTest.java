@@ -104,26 +104,26 @@ class UsersTest {
             }
             AclUser user;
             try {
-                user = users.set("user", rules, TABLE);
+                user = users.applyRules("user", rules, TABLE);
             } catch (CommandException refused) {
                 continue;
             }
             made++;
-            var described = user.line();
+            var described = user.nameAndRules();
             var words = List.of(described.split(" ", -1));
             var told = "seed " + seed + ": " + rules + " gives " + described;
             var copy = assertDoesNotThrow(
-                    () -> users.set("copy", with("reset", words.subList(1, words.size())), TABLE), told);
-            assertEquals(described, "user" + copy.line().substring("copy".length()), told);
+                    () -> users.applyRules("copy", with("reset", words.subList(1, words.size())), TABLE), told);
+            assertEquals(described, "user" + copy.nameAndRules().substring("copy".length()), told);
         }
         System.out.println(ROUNDS + " lists of rules, of which " + made + " were right, seed " + seed);
         assertTrue(made > 0, "all rules are wrong");
     }
 
     @Test
-    void rulesThatNoFileCanHoldAreRefused() {
+    void rulesThatCannotBeSavedToAFileAreRefused() {
         for (var rule : List.of("+select|a b", "+select| ", "(+get ~a) ~b)")) {
-            assertThrows(CommandException.class, () -> users.set("user", List.of(rule), TABLE), rule);
+            assertThrows(CommandException.class, () -> users.applyRules("user", List.of(rule), TABLE), rule);
         }
     }
 
@@ -134,7 +134,7 @@ class UsersTest {
         CommandException refusal = null;
         while (refusal == null) {
             try {
-                users.set("user" + count, rules, TABLE);
+                users.applyRules("user" + count, rules, TABLE);
                 count++;
             } catch (CommandException e) {
                 refusal = e;
@@ -142,8 +142,8 @@ class UsersTest {
         }
         assertEquals("ERR There is no memory for more ACL rules", refusal.getMessage());
         assertTrue(count < 10, count + " users");
-        users.set("user0", List.of("reset"), TABLE);
-        users.set("user" + count, rules, TABLE);
+        users.applyRules("user0", List.of("reset"), TABLE);
+        users.applyRules("user" + count, rules, TABLE);
     }
 
     private static List<String> with(String first, List<String> others) {
@@ -157,55 +157,56 @@ class UsersTest {
         var name = "n".repeat(60_000);
         assertThrows(
                 CommandException.class,
-                () -> IntStream.range(0, 600).forEach(i -> users.set(i + name, List.of(), TABLE)));
+                () -> IntStream.range(0, 600).forEach(i -> users.applyRules(i + name, List.of(), TABLE)));
         users.replaceAll(List.of(), TABLE);
-        users.set(name, List.of(), TABLE);
+        users.applyRules(name, List.of(), TABLE);
     }
 
     @Test
     void limitIsCheckedAfterEachRule() {
         var rules = new ArrayList<>(Collections.nCopies(40, "(~" + "x".repeat(1 << 20) + ")"));
         rules.add("reset");
-        assertThrows(CommandException.class, () -> users.set("user", rules, TABLE));
+        assertThrows(CommandException.class, () -> users.applyRules("user", rules, TABLE));
     }
 
     @Test
     void loadedUsersMayExceedTheLimitAndCanBeDisabled() {
         users.replaceAll(List.of(List.of("n".repeat(33 << 20)), List.of("user", "on", ">old")), TABLE);
-        assertThrows(CommandException.class, () -> users.set("user", List.of("db=1,2,3"), TABLE));
-        users.set("user", List.of(">new", "<old", "off"), TABLE);
+        assertThrows(CommandException.class, () -> users.applyRules("user", List.of("db=1,2,3"), TABLE));
+        users.applyRules("user", List.of(">new", "<old", "off"), TABLE);
         users.replaceAll(List.of(), TABLE);
     }
 
     @Test
     void charactersThatNeedAnEscapeCountMore() {
         var control = "\1".repeat(10_000);
-        long before = users.bytes();
+        long before = users.heapBytes();
 
-        users.set(control, List.of("~" + control, "&" + control), TABLE);
+        users.applyRules(control, List.of("~" + control, "&" + control), TABLE);
 
-        assertTrue(users.bytes() - before > 3 * 2 * ConfigWords.quote(control).length() - 1_000);
+        assertTrue(
+                users.heapBytes() - before > 3 * 2 * ConfigWords.quote(control).length() - 1_000);
     }
 
     /// A client that logs in during the removal still refers to the user.
     @Test
     void removedUserKeepsNoRights() {
-        var deleted = users.set("admin", List.of("on", "nopass", "~*", "+@all"), TABLE);
+        var deleted = users.applyRules("admin", List.of("on", "nopass", "~*", "+@all"), TABLE);
 
         users.remove(List.of("admin"));
 
-        assertEquals(users.set("admin", List.of(), TABLE).line(), deleted.line());
+        assertEquals(users.applyRules("admin", List.of(), TABLE).nameAndRules(), deleted.nameAndRules());
     }
 
     @Test
     void removedUserKeepsLittleMemory() {
         var name = "n".repeat(60_000);
-        var deleted = users.set(name, List.of("~" + name), TABLE);
-        var unlisted = users.set("other", List.of("~" + name), TABLE);
+        var deleted = users.applyRules(name, List.of("~" + name), TABLE);
+        var unlisted = users.applyRules("other", List.of("~" + name), TABLE);
 
         users.remove(List.of(name));
         users.replaceAll(List.of(), TABLE);
 
-        assertTrue(deleted.line().length() + unlisted.line().length() < 1000);
+        assertTrue(deleted.nameAndRules().length() + unlisted.nameAndRules().length() < 1000);
     }
 }

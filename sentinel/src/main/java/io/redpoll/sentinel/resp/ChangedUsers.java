@@ -36,7 +36,7 @@ final class ChangedUsers {
 
     private Map<String, List<String>> rules() {
         var rules = new HashMap<String, List<String>>();
-        users.lines().forEach(line -> rules.put(line.getFirst(), line.subList(1, line.size())));
+        users.configLines().forEach(line -> rules.put(line.getFirst(), line.subList(1, line.size())));
         return rules;
     }
 }

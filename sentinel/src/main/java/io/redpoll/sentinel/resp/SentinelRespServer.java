@@ -166,7 +166,7 @@ public final class SentinelRespServer implements AutoCloseable {
                 new ClientCommands(sessions, users, 1, () -> false),
                 new AclCommands(users, accounts.log(), userChanges, this::table),
                 new CommandCommands(this::table),
-                new Family.Without(new PubSubCommands(channels, Broadcast.LOCAL), Set.of("publish", "spublish")),
+                new Family.Without(new PubSubCommands(channels, Broadcast.NONE), Set.of("publish", "spublish")),
                 new ProcessCommands(info, masters, shutdown),
                 new LocalCommands(config, scripts, hosts, events),
                 sentinelCommands);

@@ -100,8 +100,8 @@ final class SentinelRunner implements Runner, DispatchControl {
             }
             requireSmall(next);
             execute(next, mark);
-            if (audit.isOn() && command.has(Flag.ADMIN)) {
-                audit.ran(session, withoutSecrets(next));
+            if (audit.isEnabled() && command.has(Flag.ADMIN)) {
+                audit.logCommand(session, withoutSecrets(next));
             }
         } catch (CommandException error) {
             reply.truncate(mark);
